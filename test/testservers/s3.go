@@ -8,7 +8,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"clusterup.dev/clusterup/internal/secret"
 )
@@ -49,11 +56,59 @@ func S3(t testing.TB) *S3Server {
 	return startS3(t)
 }
 
-// VersionedS3 is S3 with a folder for versions: a bucket's versioning can be
-// turned on there.
+// VersionedS3 is S3 with a bucket whose versioning is enabled.
 func VersionedS3(t testing.TB) *S3Server {
 	t.Helper()
-	return startS3(t, "--versions", filepath.Join(t.TempDir(), "versions"))
+	s := startS3(t, "--versions", filepath.Join(t.TempDir(), "versions"))
+	_, err := s.Client().PutBucketVersioning(t.Context(), &s3.PutBucketVersioningInput{
+		Bucket:                  &s.Bucket,
+		VersioningConfiguration: &types.VersioningConfiguration{Status: types.BucketVersioningStatusEnabled},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// Client returns the SDK's own client, with all rights.
+func (s *S3Server) Client() *s3.Client {
+	return s3.New(s3.Options{
+		Region: s.Region, BaseEndpoint: &s.Endpoint, UsePathStyle: true,
+		Credentials: credentials.NewStaticCredentialsProvider(s.AccessKey, s.SecretKey.RevealString(), ""),
+	})
+}
+
+// Put writes an object as another program would. The key includes the environment's prefix.
+func (s *S3Server) Put(t testing.TB, key, content string) {
+	t.Helper()
+	_, err := s.Client().PutObject(t.Context(), &s3.PutObjectInput{
+		Bucket: &s.Bucket, Key: &key, Body: strings.NewReader(content), Metadata: map[string]string{"team": "other"},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Versions returns a sorted line for each version and delete marker below a prefix: "KEY VERSION ETAG" or
+// "KEY VERSION deleted". In a versioned bucket, every write and every deletion changes the lines of its key.
+func (s *S3Server) Versions(t testing.TB, prefix string) []string {
+	t.Helper()
+	var lines []string
+	in := &s3.ListObjectVersionsInput{Bucket: &s.Bucket, Prefix: &prefix}
+	for pages := s3.NewListObjectVersionsPaginator(s.Client(), in); pages.HasMorePages(); {
+		page, err := pages.NextPage(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, v := range page.Versions {
+			lines = append(lines, *v.Key+" "+aws.ToString(v.VersionId)+" "+aws.ToString(v.ETag))
+		}
+		for _, m := range page.DeleteMarkers {
+			lines = append(lines, *m.Key+" "+aws.ToString(m.VersionId)+" deleted")
+		}
+	}
+	slices.Sort(lines)
+	return lines
 }
 
 func startS3(t testing.TB, more ...string) *S3Server {
@@ -72,8 +127,8 @@ func startS3(t testing.TB, more ...string) *S3Server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	credentials := filepath.Join(dir, "credentials.json")
-	if err := os.WriteFile(credentials, b, 0o600); err != nil {
+	users := filepath.Join(dir, "credentials.json")
+	if err := os.WriteFile(users, b, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	address := fmt.Sprintf("127.0.0.1:%d", Port(t))
@@ -83,7 +138,7 @@ func startS3(t testing.TB, more ...string) *S3Server {
 		Path: clusterup,
 		Args: append([]string{
 			"local", "s3", "--address", address, "--data", s.Data, "--region", s.Region,
-			"--bucket", s.Bucket, "--credentials", credentials,
+			"--bucket", s.Bucket, "--credentials", users,
 		}, more...),
 		Ready: Answers(s.Endpoint + "/healthz"),
 	}
