@@ -107,7 +107,7 @@ func (s *Session) applyObjects(ctx context.Context, addon string, plan *apply.Pl
 func createAll(objects []*unstructured.Unstructured) converge.Plan {
 	p := converge.Plan{}
 	for _, o := range objects {
-		p.Changes = append(p.Changes, converge.Change{Subject: kube.RefOf(o).String(), Action: converge.Create})
+		p.Changes = append(p.Changes, converge.Change{Subject: kube.RefOf(o).Subject(), Action: converge.Create})
 	}
 	return p
 }
@@ -121,7 +121,7 @@ func (s *Session) ready(name string) converge.Step {
 			_, pending, err := s.pending(ctx, name)
 			p := converge.Plan{Do: func(ctx context.Context) error { return s.waitUntilReady(ctx, name) }}
 			for _, one := range pending {
-				p.Changes = append(p.Changes, converge.Change{Subject: one.Subject, Action: converge.Wait, Note: one.Reason})
+				p.Changes = append(p.Changes, converge.Change{Subject: converge.Ref{Name: one.Subject}, Action: converge.Wait, Note: one.Reason})
 			}
 			return p, err
 		},

@@ -19,6 +19,7 @@ import (
 	"clusterup.dev/clusterup/internal/aws"
 	"clusterup.dev/clusterup/internal/config"
 	"clusterup.dev/clusterup/internal/config/strictyaml"
+	"clusterup.dev/clusterup/internal/converge"
 	"clusterup.dev/clusterup/internal/files"
 	"clusterup.dev/clusterup/internal/hint"
 	"clusterup.dev/clusterup/internal/localcluster"
@@ -32,10 +33,15 @@ type Options struct {
 	Holders     []string      // files with the private keys of other key holders who are present
 	Operation   string        // recorded in the run lock and in the history
 	Version     string        // of clusterup
-	AllowPrune  bool          // delete protected objects too, and more than the limit
 	Unpin       bool          // end the pin of a rollback
 	LockTimeout time.Duration // how long to wait for a run that holds the lock
 	AddonsDirs  []string      // more folders of add-ons; the last one with a name counts
+
+	AllowPrune converge.Selection // subjects of destructive changes that need no question
+	Adopt      converge.Selection // objects of others that may be taken over
+	// AskDestructive is the question of converge.Gate; nil without a terminal.
+	AskDestructive func(ctx context.Context, changes []converge.Change) error
+
 	// Say prints one line about something that happens once, such as a new identity.
 	Say func(line string)
 	// Confirm asks a question and returns an error if the answer is no. nil: there is no
@@ -49,6 +55,7 @@ const environmentsDir = "environments"
 // App is one environment whose file and add-ons are valid.
 type App struct {
 	options Options
+	gate    *converge.Gate
 	env     *config.Environment
 	catalog *addon.Catalog       // every available add-on
 	addons  []chosen             // sorted: an add-on comes after those that it needs
@@ -62,7 +69,7 @@ func Open(o Options) (*App, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &App{options: o, env: env}
+	a := &App{options: o, env: env, gate: &converge.Gate{Adopt: o.Adopt, Destroy: o.AllowPrune, Ask: o.AskDestructive}}
 	// The operator's AWS configuration has nothing to do with another S3 server.
 	if !env.LocalStore() && (env.Spec.Store.Endpoint == "" || a.isEKS()) {
 		env.Spec.Store.Region = aws.Region(env.Spec.Store.Region)

@@ -65,7 +65,7 @@ func (s *Session) prepareAccount() converge.Step {
 	return converge.Step{
 		Name: awsAccount,
 		Plan: func(ctx context.Context) (converge.Plan, error) {
-			bucket := converge.Change{Subject: "bucket " + s.env.Spec.Store.Bucket, Action: converge.Create, Note: "in AWS account " + s.caller.Account}
+			bucket := converge.Change{Subject: converge.Ref{Kind: "bucket", Name: s.env.Spec.Store.Bucket}, Action: converge.Create, Note: "in AWS account " + s.caller.Account}
 			isConfigured := false
 			if s.s3 != nil && s.config.Endpoint != "" {
 				isConfigured = true // another S3 server has settings of its own
@@ -85,7 +85,7 @@ func (s *Session) prepareAccount() converge.Step {
 				return converge.Plan{}, err
 			}
 			if key == "" {
-				plan.Changes = append(plan.Changes, converge.Change{Subject: "KMS key " + s.sealKey.Alias, Action: converge.Create, Note: "unseals Vault"})
+				plan.Changes = append(plan.Changes, converge.Change{Subject: converge.Ref{Kind: "KMS key", Name: s.sealKey.Alias}, Action: converge.Create, Note: "unseals Vault"})
 			}
 			if s.s3 == nil {
 				return plan, nil

@@ -35,7 +35,7 @@ func (s *Session) nodes() converge.Step {
 			case done:
 				return converge.Plan{}, nil
 			}
-			return converge.Plan{Changes: []converge.Change{{Subject: "nodes", Action: converge.Wait, Note: pending}}, Do: wait}, nil
+			return converge.Plan{Changes: []converge.Change{{Subject: converge.Ref{Name: "nodes"}, Action: converge.Wait, Note: pending}}, Do: wait}, nil
 		},
 	}
 }
@@ -85,7 +85,7 @@ func (s *Session) binding() converge.Step {
 				if err := s.notElsewhere(ctx, cluster); err != nil {
 					return converge.Plan{}, err
 				}
-				change := converge.Change{Subject: "environment " + s.Name(), Action: converge.Create, Note: "bound to cluster " + here.UID}
+				change := converge.Change{Subject: converge.Ref{Kind: "environment", Name: s.Name()}, Action: converge.Create, Note: "bound to cluster " + here.UID}
 				return converge.Plan{Changes: []converge.Change{change}, Do: func(ctx context.Context) error { return s.bind(ctx, here) }}, nil
 			}
 			return converge.Plan{}, err

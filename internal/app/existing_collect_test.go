@@ -99,7 +99,7 @@ func compareReleases(t *testing.T, w *world) {
 		var got []string
 		for _, a := range c.Addons {
 			for _, change := range a.Changes {
-				line := a.Name + " " + string(change.Action) + " " + change.Subject
+				line := a.Name + " " + string(change.Action) + " " + change.Subject.String()
 				if change.Action == converge.Update {
 					for _, f := range change.Fields {
 						line += " " + f.Path + " " + f.Old + " → " + f.New

@@ -23,7 +23,7 @@ func (w *world) notes(t *testing.T) string {
 		}
 		for _, c := range p.Plan.Changes {
 			if c.Note != "" {
-				b.WriteString(c.Subject + ": " + c.Note + "\n")
+				b.WriteString(c.Subject.String() + ": " + c.Note + "\n")
 			}
 		}
 	}
@@ -52,7 +52,7 @@ func (w *world) refused(t *testing.T, says ...string) {
 	}
 }
 
-func allowPrune(o *Options) { o.AllowPrune = true }
+func allowPrune(o *Options) { o.AllowPrune.All = true }
 
 // More than half of an add-on is deleted only when the run allows it, and diff shows
 // that; a whole add-on that was taken out of the file, and what only a dead run

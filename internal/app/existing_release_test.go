@@ -125,5 +125,5 @@ func protectedStay(t *testing.T, w *world) {
 	if err == nil || !strings.Contains(err.Error(), "not deleting Namespace second-protected") || !strings.Contains(hint.Of(err), "--allow-prune") {
 		t.Errorf("error %v, hint %q", err, hint.Of(err))
 	}
-	w.mustRun(t, func(o *Options) { o.AllowPrune = true })
+	w.mustRun(t, allowPrune)
 }

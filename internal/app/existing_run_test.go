@@ -106,9 +106,9 @@ func lines(planned []converge.Planned) string {
 			fmt.Fprintf(&b, "%s: %v, after %q\n", p.Step.Name, p.Err, p.Plan.After)
 		}
 		for _, c := range p.Plan.Changes {
-			fmt.Fprintf(&b, "%s: %s %s\n", p.Step.Name, c.Action, c.Subject)
+			fmt.Fprintf(&b, "%s: %s %s\n", p.Step.Name, c.Action, c.Subject.String())
 			for _, f := range c.Fields {
-				fmt.Fprintf(&b, "%s: %s is %q, wanted %q, by %s\n", c.Subject, f.Path, f.Old, f.New, f.Manager)
+				fmt.Fprintf(&b, "%s: %s is %q, wanted %q, by %s\n", c.Subject.String(), f.Path, f.Old, f.New, f.Manager)
 			}
 		}
 	}

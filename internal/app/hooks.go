@@ -117,6 +117,7 @@ func (s *Session) openHooks() error {
 					h.Steps[i].Plan = s.planRollout(step, c.Name)
 				}
 			}
+			h.Follow(infrastructure, nodes, c.Name+"/apply", c.Name+"/ready")
 			s.hooks[c.Name] = append(s.hooks[c.Name], h)
 		}
 	}

@@ -38,7 +38,7 @@ func (s *Session) Plan(ctx context.Context, only string) ([]converge.Planned, er
 	if err := s.checkCluster(ctx); err != nil {
 		return nil, err
 	}
-	s.pruned, s.notSet = nil, nil
+	s.notSet = nil
 	s.planning.Store(s.newPlanning())
 	defer s.planning.Store(nil)
 	planned, err := converge.PlanAll(ctx, items)
@@ -121,25 +121,41 @@ func (s *Session) rememberFile(planned []converge.Planned) {
 	}
 }
 
+// Check returns an error if no answer can make the plans applicable: a given token or a flag is missing.
+func (s *Session) Check(planned []converge.Planned) error {
+	if s.notSet != nil {
+		return s.notSet
+	}
+	return s.gate.Check(converge.Changes(planned))
+}
+
+// Approve is Check, and then asks about the destructive changes that no flag allows.
+func (s *Session) Approve(ctx context.Context, planned []converge.Planned) error {
+	if err := s.Check(planned); err != nil {
+		return err
+	}
+	return s.gate.Approve(ctx, converge.Changes(planned))
+}
+
 // Apply applies the plans, calls observe with every event, and records the run in the history.
 func (s *Session) Apply(ctx context.Context, planned []converge.Planned, observe func(converge.Event)) ([]converge.Result, error) {
-	if err := s.Allowed(); err != nil {
+	if err := s.Approve(ctx, planned); err != nil {
 		return nil, err
 	}
+	runner := converge.Runner{Observe: observe, Gate: s.gate}
 	if !slices.ContainsFunc(planned, converge.Planned.Pending) {
-		return converge.Runner{Observe: observe}.Apply(ctx, planned)
+		return runner.Apply(ctx, planned)
 	}
 	if err := s.saveSigningKey(ctx); err != nil {
 		return nil, err
 	}
 	s.rememberFile(planned)
-	s.reportRemaining()
 	digest := ""
 	if want, err := s.rendered(ctx); err == nil {
 		digest = want.Digest
 	}
 	end := s.begin(ctx, digest, planned)
-	results, err := converge.Runner{Observe: observe}.Apply(ctx, planned)
+	results, err := runner.Apply(ctx, planned)
 	end(ctx, results, err)
 	return results, err
 }
@@ -240,7 +256,7 @@ func (s *Session) planRollout(step converge.Step, addon string) func(ctx context
 			return converge.Plan{After: addon + "/apply"}, nil //nolint:nilerr // that step returns it
 		}
 		if err == nil && slices.ContainsFunc(objects.Changes(), func(c converge.Change) bool {
-			return strings.HasPrefix(c.Subject, "StatefulSet ") &&
+			return c.Subject.Kind == "StatefulSet" &&
 				slices.ContainsFunc(c.Fields, func(f converge.Field) bool { return strings.HasPrefix(f.Path, "spec.template.") })
 		}) {
 			return converge.Plan{After: addon + "/apply"}, nil

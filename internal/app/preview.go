@@ -20,10 +20,10 @@ import (
 type preview struct {
 	tokens  *secret.Set // with a sample of each that is missing
 	parts   []release.Part
-	unknown map[string][]string // by object: the fields that depend on a missing token
-	after   string              // the step that creates it
+	unknown map[converge.Ref][]string // by object: the fields that depend on a missing token
+	after   string                    // the step that creates it
 	// unchanged are, by add-on, the objects that depend on an output whose last value is known.
-	unchanged map[string][]string
+	unchanged map[string][]converge.Ref
 	// complete reports whether the release is the same whatever the missing tokens will be.
 	complete bool
 }
@@ -63,14 +63,14 @@ func (s *Session) renderPreview(ctx context.Context) (preview, error) {
 	if err != nil {
 		return preview{}, err
 	}
-	p := preview{tokens: sampled, after: s.rendersAfter(), unknown: make(map[string][]string), unchanged: make(map[string][]string)}
+	p := preview{tokens: sampled, after: s.rendersAfter(), unknown: map[converge.Ref][]string{}, unchanged: map[string][]converge.Ref{}}
 	for i, c := range s.addons {
 		if err := addon.CheckSecrets(one[i], fake[i]); err != nil {
 			return preview{}, err // a plan would show a token that exists
 		}
 		p.parts = append(p.parts, c.part(one[i]))
 		for j, o := range one[i][:min(len(one[i]), len(other[i]))] {
-			subject := kube.RefOf(o.Unstructured).String()
+			subject := kube.RefOf(o.Unstructured).Subject()
 			for _, field := range apply.Differences(o.Unstructured, other[i][j].Unstructured) {
 				p.unknown[subject] = append(p.unknown[subject], field.Path)
 			}
@@ -100,6 +100,7 @@ func (p preview) mark(changes []converge.Change) bool {
 		for j, field := range change.Fields {
 			if slices.ContainsFunc(unknown, func(path string) bool { return contains(field.Path, path) }) {
 				changes[i].Fields[j].New = "(known after " + p.after + ")"
+				changes[i].Fields[j].Unknown = true
 			}
 		}
 	}
@@ -128,7 +129,7 @@ func (s *Session) withoutSamples(ctx context.Context, name string, p converge.Pl
 	for _, subject := range seen.unchanged[name] { // what an output changes isn't in a comparison with its last value
 		if !slices.ContainsFunc(p.Changes, func(c converge.Change) bool { return c.Subject == subject }) {
 			note := strings.Join(seen.unknown[subject], ", ") + " known after " + seen.after
-			p.Changes, p.Do = append(p.Changes, converge.Change{Subject: subject, Action: converge.Update, Note: note}), nil
+			p.Changes, p.Do = append(p.Changes, converge.Change{Subject: subject, Action: converge.Update, Note: note, Unknown: true}), nil
 		}
 	}
 	return p, nil

@@ -82,7 +82,7 @@ func TestPreview(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := p.unknown["ConfigMap demo-preview/trust"]; len(p.unknown) != 1 || !slices.Equal(got, []string{`data["ca.crt"]`}) {
+	if got := p.unknown[converge.Ref{Kind: "ConfigMap", Namespace: "demo-preview", Name: "trust"}]; len(p.unknown) != 1 || !slices.Equal(got, []string{`data["ca.crt"]`}) {
 		t.Errorf("unknown: %v", p.unknown)
 	}
 	library, err := s.library(t.Context())

@@ -20,12 +20,6 @@ import (
 	"clusterup.dev/clusterup/internal/release"
 )
 
-// deletions are those that a run may carry out.
-type deletions struct {
-	pruned *prunePlan        // of the last plan of all steps; nil: none
-	shown  map[kube.Ref]bool // the same, once the plan is applied
-}
-
 // prunePlan is the plan of the prune step.
 type prunePlan struct {
 	deletions  []deletion
@@ -50,19 +44,16 @@ func (s *Session) prune() converge.Step {
 			if err != nil {
 				return converge.Plan{}, err
 			}
-			if s.planning.Load() != nil {
-				s.pruned = &p
-			}
 			plan := converge.Plan{Notices: p.remaining, Do: func(ctx context.Context) error { return s.deletePruned(ctx, p) }}
 			for _, d := range p.deletions {
-				note := d.reason
-				if d.isProtected {
-					note += "; protected: needs --allow-prune"
+				change := converge.Change{Subject: d.Subject(), Action: converge.Delete, Note: d.reason, Precondition: d.UID}
+				switch {
+				case d.isProtected:
+					change.Risk, change.Loss = converge.Destructive, "its data"
+				case len(p.overBudget) > 0:
+					change.Risk, change.Loss = converge.Destructive, strings.Join(p.overBudget, "; ")
 				}
-				plan.Changes = append(plan.Changes, converge.Change{Subject: d.String(), Action: converge.Delete, Note: note})
-			}
-			for _, message := range p.overBudget {
-				plan.Notices = append(plan.Notices, message+": needs --allow-prune")
+				plan.Changes = append(plan.Changes, change)
 			}
 			return plan, nil
 		},
@@ -74,12 +65,6 @@ func (s *Session) prune() converge.Step {
 }
 
 func (s *Session) deletePruned(ctx context.Context, p prunePlan) error {
-	if err := s.checkShown(p); err != nil {
-		return err
-	}
-	if err := s.checkPrune(p); err != nil {
-		return err
-	}
 	cluster, err := s.cluster(ctx)
 	if err != nil {
 		return err
@@ -199,69 +184,6 @@ func findOverBudget(lost map[string]int, had func(addon string) (n int, current 
 		}
 	}
 	return messages
-}
-
-// Allowed returns an error, before anything is changed, if the plan lacks given tokens or deletes something that needs
-// --allow-prune. It records the planned deletions: the run deletes no others.
-func (s *Session) Allowed() error {
-	if plan := s.notApplied.Load(); plan != nil {
-		if err := s.checkClusterStays(*plan); err != nil {
-			return err
-		}
-	}
-	s.shown = map[kube.Ref]bool{}
-	if s.pruned == nil || s.notSet != nil {
-		return s.notSet
-	}
-	for _, d := range s.pruned.deletions {
-		s.shown[withoutVersion(d.Ref)] = true
-	}
-	return s.checkPrune(*s.pruned)
-}
-
-// checkShown returns an error for deletions that weren't in the plan at the start of the run:
-// the step is planned again after the steps before it, and no operator confirms that plan.
-func (s *Session) checkShown(p prunePlan) error {
-	if s.shown == nil {
-		return nil // the step runs alone, with the plan that was shown
-	}
-	unshown := []string{}
-	for _, d := range p.deletions {
-		if !s.shown[withoutVersion(d.Ref)] {
-			unshown = append(unshown, d.String())
-		}
-	}
-	if len(unshown) == 0 {
-		return nil
-	}
-	return fmt.Errorf("not deleting %s, which the plan of this run did not show: %w", some(unshown), converge.ErrStale)
-}
-
-// reportRemaining reports objects that stay in the cluster and that later runs don't know.
-func (s *Session) reportRemaining() {
-	if s.pruned != nil {
-		for _, message := range s.pruned.remaining {
-			s.say("%s", message)
-		}
-	}
-}
-
-// checkPrune returns an error if the plan needs --allow-prune and the run lacks it.
-func (s *Session) checkPrune(p prunePlan) error {
-	protected := []string{}
-	for _, d := range p.deletions {
-		if d.isProtected {
-			protected = append(protected, d.String())
-		}
-	}
-	if s.options.AllowPrune || len(protected)+len(p.overBudget) == 0 {
-		return nil
-	}
-	reasons := slices.Clone(p.overBudget)
-	if len(protected) > 0 {
-		reasons = slices.Insert(reasons, 0, "not deleting "+some(protected)+": protected, because data could be lost")
-	}
-	return hint.With(errors.New(strings.Join(reasons, "; ")), "check `clusterup diff %s`, then run again with --allow-prune", s.Name())
 }
 
 // some joins the first names and counts the others.

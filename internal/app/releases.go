@@ -307,7 +307,7 @@ func (c *Comparison) add(old, next release.Part) {
 		key := anyVersion(release.RefOf("", o))
 		before, existed := removed[key]
 		delete(removed, key)
-		change := converge.Change{Subject: kube.RefOf(o).String(), Action: converge.Create}
+		change := converge.Change{Subject: kube.RefOf(o).Subject(), Action: converge.Create}
 		if existed {
 			change.Action, change.Fields = converge.Update, apply.Differences(before, o)
 			if before.GetAPIVersion() != o.GetAPIVersion() {
@@ -321,7 +321,7 @@ func (c *Comparison) add(old, next release.Part) {
 	}
 	for _, o := range old.Objects {
 		if _, isRemoved := removed[anyVersion(release.RefOf("", o))]; isRemoved {
-			d.Changes = append(d.Changes, converge.Change{Subject: kube.RefOf(o).String(), Action: converge.Delete})
+			d.Changes = append(d.Changes, converge.Change{Subject: kube.RefOf(o).Subject(), Action: converge.Delete})
 		}
 	}
 	if d.From != d.To || len(d.Changes) > 0 {

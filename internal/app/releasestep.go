@@ -30,7 +30,7 @@ func (s *Session) makeTokens() converge.Step {
 			}
 			p := converge.Plan{Do: func(ctx context.Context) error { return s.keeper.Make(ctx, missing) }}
 			for _, spec := range missing {
-				change := converge.Change{Subject: "token " + spec.ID(), Action: converge.Create, Note: string(spec.Kind)}
+				change := converge.Change{Subject: converge.Ref{Kind: "token", Name: spec.ID()}, Action: converge.Create, Note: string(spec.Kind)}
 				if spec.Kind == secret.Given {
 					err := hint.With(fmt.Errorf("token %s is missing", spec.ID()), "set it with `clusterup secret set %s %s`", s.Name(), spec.ID())
 					change.Action, change.Note = converge.Wait, "missing: "+hint.Of(err)
@@ -52,14 +52,14 @@ func (s *Session) stage() converge.Step {
 		Plan: func(ctx context.Context) (converge.Plan, error) {
 			want, err := s.rendered(ctx)
 			if errors.Is(err, converge.ErrNotYet) {
-				return converge.Plan{Changes: []converge.Change{{Subject: "release", Action: converge.Create}}, After: s.rendersAfter()}, nil
+				return converge.Plan{Changes: []converge.Change{{Subject: converge.Ref{Name: "release"}, Action: converge.Create}}, After: s.rendersAfter()}, nil
 			}
 			if err != nil {
 				return converge.Plan{}, err
 			}
 			isDamaged := false
 			p := converge.Plan{
-				Notices: s.warnings, Changes: []converge.Change{{Subject: "release " + Short(want.Digest), Action: converge.Create}},
+				Notices: s.warnings, Changes: []converge.Change{{Subject: converge.Ref{Kind: "release", Name: Short(want.Digest)}, Action: converge.Create}},
 				Do: func(ctx context.Context) error { return s.stageRelease(ctx, isDamaged) },
 			}
 			if _, err = s.staged(ctx); errors.Is(err, converge.ErrNotYet) {
@@ -132,14 +132,14 @@ func (s *Session) promote() converge.Step {
 			if err != nil || wantErr == nil && inventory.Settled(want.Digest) {
 				return converge.Plan{}, err
 			}
-			change := converge.Change{Subject: "current release", Action: converge.Create}
+			change := converge.Change{Subject: converge.Ref{Kind: "current release"}, Action: converge.Create}
 			if inventory.Current.Digest != "" {
 				change.Action, change.Note = converge.Update, "instead of "+Short(inventory.Current.Digest)
 			}
 			if wantErr != nil {
 				return converge.Plan{Changes: []converge.Change{change}, After: makeTokens}, nil
 			}
-			change.Subject += " " + Short(want.Digest)
+			change.Subject.Name = Short(want.Digest)
 			return converge.Plan{Changes: []converge.Change{change}, Do: func(ctx context.Context) error { return s.promoteRelease(ctx, inventory) }}, nil
 		},
 	}

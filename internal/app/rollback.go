@@ -267,14 +267,14 @@ func (s *Session) pinRelease() converge.Step {
 			if err != nil && !isDamaged(err) || err == nil && stored.Equal(s.pin) {
 				return converge.Plan{}, err
 			}
-			change := converge.Change{Subject: "pin of release " + Short(s.pin.Release), Action: converge.Create}
+			change := converge.Change{Subject: converge.Ref{Kind: "pin of release", Name: Short(s.pin.Release)}, Action: converge.Create}
 			switch {
 			case err != nil && s.pin.Release == "":
-				change = converge.Change{Subject: "pin", Action: converge.Delete, Note: err.Error()}
+				change = converge.Change{Subject: converge.Ref{Name: "pin"}, Action: converge.Delete, Note: err.Error()}
 			case err != nil:
 				change.Action, change.Note = converge.Update, err.Error()
 			case s.pin.Release == "":
-				change.Subject, change.Action = "pin of release "+Short(stored.Release), converge.Delete
+				change.Subject, change.Action = converge.Ref{Kind: "pin of release", Name: Short(stored.Release)}, converge.Delete
 				if !s.options.Unpin {
 					change.Note = "the environment's file or an add-on has changed since the rollback"
 				}

@@ -194,7 +194,7 @@ func (s *Session) createGenerations(ctx context.Context, specs []secret.Spec) er
 	if planned == nil { // errors of single steps are accepted
 		return fmt.Errorf("nothing was rotated: %w", err)
 	}
-	if err := s.Allowed(); err != nil {
+	if err := s.Approve(ctx, planned); err != nil {
 		return err
 	}
 	if err := s.keeper.Rotate(ctx, specs...); err != nil {

@@ -38,7 +38,6 @@ type Session struct {
 	releases      // what is applied
 	pinnedRelease // of a rollback, applied instead
 	services      // what hooks opened
-	deletions     // of the last plan
 	history       // of runs
 
 	cluster    later[*kube.Cluster]

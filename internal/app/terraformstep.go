@@ -7,7 +7,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -33,7 +32,7 @@ func (s *Session) infrastructure() converge.Step {
 		Plan: func(ctx context.Context) (converge.Plan, error) {
 			if s.s3 == nil {
 				return converge.Plan{Notices: append(s.twoNodes(), s.missingServers()...), Changes: []converge.Change{{
-					Subject: "module " + s.env.Spec.Cluster.Terraform.Module, Action: converge.Create, Note: "nothing of this environment exists yet",
+					Subject: converge.Ref{Kind: "module", Name: s.env.Spec.Cluster.Terraform.Module}, Action: converge.Create, Note: "nothing of this environment exists yet",
 				}}}, nil
 			}
 			plan, err := s.planTerraform(ctx)
@@ -45,11 +44,13 @@ func (s *Session) infrastructure() converge.Step {
 					kubernetes = o.ServerKubernetes
 				}
 			}
-			p := converge.Plan{Changes: plan.Changes, Notices: s.missingServers(), Do: func(ctx context.Context) error {
-				err := s.checkClusterStays(plan)
-				if err == nil {
-					err = s.terraform.Apply(ctx, plan)
+			for i, c := range plan.Changes {
+				if s.local == nil && (c.Action == converge.Delete || c.Action == converge.Replace) {
+					plan.Changes[i].Risk, plan.Changes[i].Loss = converge.Destructive, "the resource and its data"
 				}
+			}
+			p := converge.Plan{Changes: plan.Changes, Notices: s.missingServers(), Do: func(ctx context.Context) error {
+				err := s.terraform.Apply(ctx, plan)
 				if err == nil {
 					s.notApplied.Store(nil)
 				}
@@ -71,17 +72,6 @@ func (s *Session) infrastructure() converge.Step {
 
 // eksCluster is the address of the cluster in the module aws.
 const eksCluster = "aws_eks_cluster.this"
-
-// checkClusterStays returns an error if the plan deletes or replaces the EKS cluster and the run lacks --allow-prune.
-func (s *Session) checkClusterStays(plan terraform.Plan) error {
-	if s.options.AllowPrune || !s.isEKS() || !slices.ContainsFunc(plan.Changes, func(c converge.Change) bool {
-		return c.Subject == eksCluster && (c.Action == converge.Delete || c.Action == converge.Replace)
-	}) {
-		return nil
-	}
-	return hint.With(errors.New("Terraform would delete the EKS cluster, with everything in it"),
-		"check `clusterup diff %s`: a role or key of the cluster may be missing; to delete the cluster, run again with --allow-prune", s.Name())
-}
 
 // explainNodes says why Terraform changes the nodes on this machine.
 func explainNodes(o localcluster.Observed) string {

@@ -113,6 +113,7 @@ func newRotation(o *options, rotation app.Rotation, short string) *cobra.Command
 		return o.rotate(c.Context(), args, rotation)
 	})
 	c.Flags().BoolVar(&yes, "yes", false, "rotate without asking")
+	o.addConsentFlags(c)
 	o.addLockFlag(c)
 	return c
 }

@@ -31,10 +31,10 @@ func newCreate(o *options) *cobra.Command {
 		return o.converge(c.Context(), args, run{only: only, confirm: !yes})
 	})
 	c.Example = "clusterup create local\nclusterup create prod --yes --lock-timeout 10m"
-	c.Flags().BoolVar(&yes, "yes", false, "apply the plan without asking, and install missing packages with apt-get")
+	c.Flags().BoolVar(&yes, "yes", false, "apply the plan without asking, unless it is destructive, and install missing packages with apt-get")
 	c.Flags().StringVar(&only, "only", "", "apply only this `step` or add-on, and what it depends on")
 	c.Flags().BoolVar(&o.Unpin, "unpin", false, "end a rollback and apply what the environment file says")
-	o.addPruneFlag(c)
+	o.addConsentFlags(c)
 	o.addLockFlag(c)
 	return c
 }
@@ -54,7 +54,7 @@ func newReconcile(o *options) *cobra.Command {
 		return o.reconcileEvery(c, args, interval)
 	})
 	c.Flags().DurationVar(&interval, "interval", 0, "repeat until interrupted, with this `duration` between runs")
-	o.addPruneFlag(c)
+	o.addConsentFlags(c)
 	o.addLockFlag(c)
 	return c
 }
@@ -63,7 +63,7 @@ func newReconcile(o *options) *cobra.Command {
 func (o *options) reconcileEvery(c *cobra.Command, args []string, interval time.Duration) error {
 	ctx, command := c.Context(), c.CommandPath()+" "+args[0]
 	for {
-		if err := o.converge(ctx, args, run{}); err != nil {
+		if err := o.converge(ctx, args, run{isUnattended: true}); err != nil {
 			report(o.Err, o.explainStop(err, command))
 		}
 		select {
@@ -95,11 +95,16 @@ type run struct {
 	only    string                                                // a step or add-on
 	confirm bool                                                  // ask before the plan is applied
 	prepare func(ctx context.Context, session *app.Session) error // called before the plan is made; may be nil
+
+	isUnattended bool // no question may stop the run, not even on a terminal
 }
 
 // converge plans, asks if r says so, applies the plan and prints the status.
 func (o *options) converge(ctx context.Context, args []string, r run) error {
 	start := time.Now()
+	if o.isInteractive() && !r.isUnattended {
+		o.AskDestructive = o.askDestructive
+	}
 	return o.withSession(ctx, (*app.App).OpenLocked, args, func(ctx context.Context, session *app.Session, _ []string) error {
 		if r.prepare != nil {
 			if err := r.prepare(ctx, session); err != nil {
@@ -117,25 +122,11 @@ func (o *options) converge(ctx context.Context, args []string, r run) error {
 				o.printPin(pin)
 			})
 		}
-		if err := session.Allowed(); err != nil {
-			if r.confirm || r.prepare != nil { // diff doesn't show the plan of a rollback
-				output.Plan(o.Err, o.terminal(o.Err), planned)
-			}
+		asked := time.Now()
+		if err := o.approve(ctx, session, planned, err, r.confirm); err != nil {
 			return err
 		}
-		if r.confirm {
-			asked := time.Now()
-			output.Plan(o.Err, o.terminal(o.Err), planned)
-			if err != nil {
-				report(o.Err, err) // the steps that could not be planned
-			}
-			if err := o.confirm(ctx, "apply this plan?", "changed"); err != nil {
-				return err
-			}
-			start = start.Add(time.Since(asked)) // the time of the question doesn't count
-		} else {
-			o.info(session.Name() + " " + output.Summary(planned))
-		}
+		start = start.Add(time.Since(asked)) // the time of questions doesn't count
 		return o.apply(ctx, session, planned, start, args[0])
 	})
 }
@@ -149,6 +140,10 @@ func (o *options) apply(ctx context.Context, session *app.Session, planned []con
 	progress := o.newProgress(steps)
 	results, err := session.Apply(ctx, planned, progress.Event)
 	progress.End()
+	o.running.Store(nil)
+	if o.format == "text" {
+		output.Unplanned(o.Out, o.terminal(o.Out), planned, results)
+	}
 	if err != nil && ctx.Err() != nil {
 		return stoppedError{err, context.Cause(ctx)}
 	}

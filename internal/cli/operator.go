@@ -66,7 +66,7 @@ func newOperatorRemove(o *options) *cobra.Command {
 	})
 	c.Long = "First remove the person from spec.operators. Servers restart one at a time, several times. If this is interrupted, run it again."
 	c.Flags().BoolVar(&yes, "yes", false, "rotate without asking")
-	o.addPruneFlag(c)
+	o.addConsentFlags(c)
 	o.addLockFlag(c)
 	return c
 }

@@ -63,7 +63,7 @@ func newReleaseRollback(o *options) *cobra.Command {
 	})
 	c.Example = "clusterup release rollback prod previous"
 	c.Flags().BoolVar(&yes, "yes", false, "apply the plan without asking")
-	o.addPruneFlag(c)
+	o.addConsentFlags(c)
 	o.addLockFlag(c)
 	return c
 }

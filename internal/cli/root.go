@@ -108,11 +108,6 @@ func (o *options) addGlobalFlags(root *cobra.Command) {
 	})
 }
 
-func (o *options) addPruneFlag(c *cobra.Command) {
-	c.Flags().BoolVar(&o.AllowPrune, "allow-prune", false,
-		"allow deleting protected objects (the EKS cluster, namespaces, CRDs, volumes, Secrets with tokens, and protect: of add-ons) and more than half of an add-on")
-}
-
 func (o *options) addLockFlag(c *cobra.Command) {
 	c.Flags().DurationVar(&o.LockTimeout, "lock-timeout", 0, "wait this `duration` for the run lock (default: don't wait)")
 }

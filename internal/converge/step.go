@@ -23,6 +23,12 @@ import (
 type Step struct {
 	Name  string   // "vault/init": in output, errors, the run history and --only
 	After []string // names of the steps that have to be done first
+	// Follows names earlier steps that change what this one finds, as a new pod template does for a rollout.
+	// While one of them has something to do, the rest of this step's plan is known after it.
+	Follows []string
+	// Recovers says that earlier steps can repair what makes Plan fail, such as a server's Service. After an
+	// error, the plan of such a step is unknown; any other step may change nothing in that run.
+	Recovers bool
 	// Plan only reads. When a part can't be known before another step has run, it
 	// sets Plan.After or returns an error that wraps ErrNotYet.
 	Plan func(ctx context.Context) (Plan, error)
@@ -56,35 +62,6 @@ func (p Plan) Apply(ctx context.Context) error {
 		return nil
 	}
 	return ErrStale
-}
-
-// Action is what happens to the subject of a change.
-type Action string
-
-// The actions as the output shows them.
-const (
-	Create  Action = "create"
-	Update  Action = "update"
-	Replace Action = "replace"
-	Delete  Action = "delete"
-	Run     Action = "run"  // an operation without an object: init, unseal
-	Wait    Action = "wait" // not ready yet; nothing is written
-)
-
-// Change is one line of a plan. It holds no secret: the step masks values of Secrets.
-type Change struct {
-	Subject string  `json:"subject"` // "Deployment demo/web", "policy readonly"
-	Action  Action  `json:"action"`
-	Note    string  `json:"note,omitempty"` // why, or what is not ready yet
-	Fields  []Field `json:"fields,omitempty"`
-}
-
-// Field is one difference inside an object.
-type Field struct {
-	Path    string `json:"path"`              // "spec.replicas"
-	Old     string `json:"old"`               // empty when absent
-	New     string `json:"new"`               // empty when removed
-	Manager string `json:"manager,omitempty"` // that wrote the old value, if known
 }
 
 // ErrNotYet means that something doesn't exist yet and an earlier step creates it.
@@ -131,6 +108,17 @@ type Planned struct {
 // Pending reports whether there is something to do or something not yet known.
 func (p Planned) Pending() bool { return p.Err == nil && !p.Plan.Empty() }
 
+// Changes returns the changes of all steps that could be planned.
+func Changes(planned []Planned) []Change {
+	var all []Change
+	for _, p := range planned {
+		if p.Err == nil {
+			all = append(all, p.Plan.Changes...)
+		}
+	}
+	return all
+}
+
 // PlanAll plans all steps in parallel. It returns the plans that could be made, and
 // the errors of the others joined; an error that several steps returned only once.
 func PlanAll(ctx context.Context, steps []Step) ([]Planned, error) {
@@ -155,6 +143,7 @@ func PlanAll(ctx context.Context, steps []Step) ([]Planned, error) {
 		})
 	}
 	wait.Wait()
+	markFollowers(planned)
 	var errs []error
 	reported := make(map[string]bool)
 	for _, p := range planned {
@@ -164,6 +153,18 @@ func PlanAll(ctx context.Context, steps []Step) ([]Planned, error) {
 		}
 	}
 	return planned, errors.Join(errs...)
+}
+
+// markFollowers marks the plans that are incomplete by Step.Follows.
+func markFollowers(planned []Planned) {
+	pending := map[string]bool{}
+	for i := range planned {
+		p := &planned[i]
+		if at := slices.IndexFunc(p.Step.Follows, func(name string) bool { return pending[name] }); at >= 0 {
+			p.Plan.After = cmp.Or(p.Plan.After, p.Step.Follows[at])
+		}
+		pending[p.Step.Name] = p.Pending()
+	}
 }
 
 // Outcome is the state of a step in an event, and its final state in a Result.
@@ -195,6 +196,8 @@ type Result struct {
 	Seconds float64 `json:"seconds"`
 	Needs   string  `json:"needs,omitempty"` // of a blocked step: the failed step that it depends on
 	Error   string  `json:"error,omitempty"`
+	// Applied are the changes that the step made; those that it began if it failed.
+	Applied []Change `json:"applied,omitempty"`
 
 	err     error
 	changed bool // this step, or one that it depends on, changed something
@@ -203,6 +206,7 @@ type Result struct {
 // Runner applies plans.
 type Runner struct {
 	Observe func(Event) // called from several goroutines at once; may be nil
+	Gate    *Gate       // nil refuses adopting and destructive changes
 }
 
 func (r Runner) emit(e Event) {
@@ -216,11 +220,20 @@ type running struct {
 	result Result // may be read once done is closed
 }
 
-// Apply applies each plan as soon as the steps that it depends on are done. It plans a
-// step again if one of those changed something, or if its plan was not complete. A step
-// that fails blocks only those that depend on it. The results have the order of planned. If
-// ctx ended before all steps had started, its cause is one of the errors.
+// Apply applies each plan as soon as the steps that it depends on are done. If the gate refuses a change, it
+// applies nothing and returns no results.
+//
+// It plans a step again if a dependency changed something, or if its plan was not complete. The step fails with
+// ErrStale if that plan has more than the first one showed or declared as unknown. What was unknown passes the
+// gate then.
+//
+// A step that fails blocks only those that depend on it. The results have the order of planned. If ctx ended
+// before all steps had started, its cause is one of the errors.
 func (r Runner) Apply(ctx context.Context, planned []Planned) ([]Result, error) {
+	r.Gate = cmp.Or(r.Gate, &Gate{})
+	if err := r.Gate.Approve(ctx, Changes(planned)); err != nil {
+		return nil, err
+	}
 	all := make(map[string]*running, len(planned))
 	for _, p := range planned {
 		all[p.Step.Name] = &running{done: make(chan struct{})}
@@ -267,7 +280,8 @@ func (r Runner) run(ctx context.Context, p Planned, all map[string]*running) Res
 		r.emit(Event{Step: p.Step.Name, Kind: Working, Message: m})
 	})
 	var err error
-	result.Outcome, result.Changes, err = r.apply(working, p, result.changed)
+	result.Outcome, result.Applied, err = r.apply(working, p, result.changed)
+	result.Changes = len(result.Applied)
 	if err != nil && ctx.Err() != nil {
 		doing, _ := last.Load().(string)
 		err = interruption(ctx, p.Step.Name, doing, err)
@@ -319,27 +333,43 @@ func (r Runner) end(result *Result, start time.Time, err error) {
 	r.emit(Event{Step: result.Step, Kind: result.Outcome, Message: result.Error, Took: took})
 }
 
-func (r Runner) apply(ctx context.Context, p Planned, upstreamChanged bool) (outcome Outcome, changes int, err error) {
+func (r Runner) apply(ctx context.Context, p Planned, upstreamChanged bool) (Outcome, []Change, error) {
 	if upstreamChanged || p.Plan.After != "" {
 		r.emit(Event{Step: p.Step.Name, Kind: Started})
-		p.Plan, err = planComplete(ctx, p.Step)
-		p.Err = stepError(p.Step.Name, err)
+		fresh, err := r.replan(ctx, p)
+		p.Plan, p.Err = fresh, stepError(p.Step.Name, explainStale(err))
 	}
 	switch {
 	case p.Err != nil:
-		return Failed, 0, p.Err
+		return Failed, nil, p.Err
 	case p.Plan.Empty():
-		return Unchanged, 0, nil
+		return Unchanged, nil, nil
 	}
 	r.emit(Event{Step: p.Step.Name, Kind: Started})
-	err = p.Plan.Apply(ctx)
-	if errors.Is(err, ErrStale) {
-		err = hint.With(err, "something else changed it at the same time: look with `clusterup diff`, then run again")
+	if err := p.Plan.Apply(ctx); err != nil {
+		return Failed, p.Plan.Changes, stepError(p.Step.Name, explainStale(err))
 	}
+	return Done, p.Plan.Changes, nil
+}
+
+// replan plans a step again, and returns an error unless the operator has agreed to the result.
+func (r Runner) replan(ctx context.Context, shown Planned) (Plan, error) {
+	fresh, err := planComplete(ctx, shown.Step)
 	if err != nil {
-		return Failed, len(p.Plan.Changes), stepError(p.Step.Name, err)
+		return fresh, err
 	}
-	return Done, len(p.Plan.Changes), nil
+	isUnknown := shown.Plan.After != "" || shown.Err != nil && shown.Step.Recovers
+	if unshown := Uncovered(shown.Plan.Changes, fresh.Changes); len(unshown) > 0 && !isUnknown {
+		return fresh, fmt.Errorf("%w: it didn't show this: %s", ErrStale, list(unshown, actionOf))
+	}
+	return fresh, r.Gate.Approve(ctx, fresh.Changes)
+}
+
+func explainStale(err error) error {
+	if !errors.Is(err, ErrStale) {
+		return err
+	}
+	return hint.With(err, "something else changed it at the same time: look with `clusterup diff`, then run again")
 }
 
 // settleTime is how long a plan may stay incomplete although all that the step depends

@@ -44,7 +44,7 @@ func (f *fakeStep) plan(context.Context) (Plan, error) {
 	}
 	changes := make([]Change, 0, f.todo)
 	for i := range f.todo {
-		changes = append(changes, Change{Subject: fmt.Sprint(f.name, i), Action: Create})
+		changes = append(changes, Change{Subject: Ref{Name: fmt.Sprint(f.name, i)}, Action: Create})
 	}
 	return Plan{Changes: changes, Do: f.apply}, nil
 }
@@ -168,7 +168,7 @@ func TestRunnerSaysWhatWasInterrupted(t *testing.T) {
 	} {
 		ctx, cancel := context.WithCancelCause(t.Context())
 		step := Step{Name: "terraform", Plan: func(context.Context) (Plan, error) {
-			return Plan{Changes: []Change{{Subject: "node 2"}}, Do: func(ctx context.Context) error {
+			return Plan{Changes: []Change{{Subject: Ref{Name: "node 2"}}}, Do: func(ctx context.Context) error {
 				Progress(ctx, "creating node 2")
 				cancel(errors.New("interrupted"))
 				return end

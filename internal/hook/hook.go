@@ -12,6 +12,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -41,6 +42,22 @@ type Hook struct {
 	Last   []converge.Step                          // remove what no add-on uses any more; they run after everything else
 	Status func(ctx context.Context) []status.Layer // for `clusterup status`
 	Close  func()                                   // ends connections
+}
+
+// Workloads stands, in Step.Follows, for the steps that start and stop the pods of the hook's add-on.
+const Workloads = "workloads"
+
+// Follow replaces Workloads by the names of steps. It also sets Step.Recovers, because these steps can repair the
+// server that a hook reads.
+func (h *Hook) Follow(names ...string) {
+	for _, steps := range [][]converge.Step{h.Steps, h.Beside, h.Last} {
+		for i := range steps {
+			steps[i].Recovers = true
+			if at := slices.Index(steps[i].Follows, Workloads); at >= 0 {
+				steps[i].Follows = slices.Replace(slices.Clone(steps[i].Follows), at, at+1, names...)
+			}
+		}
+	}
 }
 
 // Environment is what a hook uses of the environment that it runs in. Before the

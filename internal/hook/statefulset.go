@@ -110,11 +110,11 @@ func ReplaceStopped(name string, pods Pods, timeout time.Duration) converge.Step
 			return err == nil && len(left) == 0, "one is still there", err
 		})
 	}
-	return converge.Step{Name: name, Plan: func(ctx context.Context) (converge.Plan, error) {
+	return converge.Step{Name: name, Follows: []string{Workloads}, Plan: func(ctx context.Context) (converge.Plan, error) {
 		left, err := stopped(ctx)
 		plan := converge.Plan{Do: apply}
 		for _, p := range left {
-			plan.Changes = append(plan.Changes, converge.Change{Subject: "Pod " + p.Name, Action: converge.Replace, Note: "new revision; the pod does not run"})
+			plan.Changes = append(plan.Changes, converge.Change{Subject: converge.Ref{Kind: "Pod", Name: p.Name}, Action: converge.Replace, Note: "new revision; the pod does not run"})
 		}
 		return plan, err
 	}}

@@ -38,11 +38,11 @@ func RefOf(u *unstructured.Unstructured) Ref {
 }
 
 // String is "Deployment demo/web", or "Namespace demo" for a cluster-scoped object.
-func (r Ref) String() string {
-	if r.Namespace == "" {
-		return r.Kind + " " + r.Name
-	}
-	return r.Kind + " " + r.Namespace + "/" + r.Name
+func (r Ref) String() string { return r.Subject().String() }
+
+// Subject returns the object as the subject of a change, which is the same in all versions of its API.
+func (r Ref) Subject() converge.Ref {
+	return converge.Ref{Group: r.GVK().Group, Kind: r.Kind, Namespace: r.Namespace, Name: r.Name}
 }
 
 // GVK returns the kind with its group and version.

@@ -371,7 +371,7 @@ func suspendable(t *testing.T, b *store.S3) (l *store.Lease, suspend func()) {
 func runStep(t *testing.T, l *store.Lease, do func(ctx context.Context) error) (ran bool, err error) {
 	t.Helper()
 	step := converge.Step{Name: "step", Plan: func(context.Context) (converge.Plan, error) {
-		return converge.Plan{Changes: []converge.Change{{Subject: "x"}}, Do: func(ctx context.Context) error {
+		return converge.Plan{Changes: []converge.Change{{Subject: converge.Ref{Name: "x"}}}, Do: func(ctx context.Context) error {
 			ran = true
 			return do(ctx)
 		}}, nil

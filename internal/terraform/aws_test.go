@@ -96,7 +96,7 @@ func TestInterruptedOnAWS(t *testing.T) {
 			}
 			planned := plan(t, tf)
 			if slices.ContainsFunc(planned.Changes, func(c converge.Change) bool {
-				return c.Action == converge.Replace || c.Action == converge.Delete || c.Subject == "aws_eks_cluster.this" && c.Action == converge.Create
+				return c.Action == converge.Replace || c.Action == converge.Delete || c.Subject.String() == "aws_eks_cluster.this" && c.Action == converge.Create
 			}) {
 				t.Errorf("the next run plans %+v", planned.Changes)
 			}

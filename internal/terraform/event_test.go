@@ -53,9 +53,9 @@ func TestPlannedChanges(t *testing.T) {
 		}
 	}
 	want := []converge.Change{
-		{Subject: "a", Action: converge.Create},
-		{Subject: "b", Action: converge.Replace, Note: "replace by triggers"},
-		{Subject: "output p", Action: converge.Update},
+		{Subject: converge.Ref{Name: "a"}, Action: converge.Create},
+		{Subject: converge.Ref{Name: "b"}, Action: converge.Replace, Note: "replace by triggers"},
+		{Subject: converge.Ref{Kind: "output", Name: "p"}, Action: converge.Update},
 	}
 	if diff := cmp.Diff(want, s.planned()); diff != "" {
 		t.Error(diff)

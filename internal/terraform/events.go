@@ -136,12 +136,12 @@ func (s *events) add(e event) {
 			s.imports[e.Change.Resource.Addr] = e.Change.Importing.ID
 		}
 		if action, ok := actions[e.Change.Action]; ok {
-			s.changes = append(s.changes, converge.Change{Subject: e.Change.Resource.Addr, Action: action, Note: strings.ReplaceAll(e.Change.Reason, "_", " ")})
+			s.changes = append(s.changes, converge.Change{Subject: converge.Ref{Name: e.Change.Resource.Addr}, Action: action, Note: strings.ReplaceAll(e.Change.Reason, "_", " ")})
 		}
 	}
 	for name, o := range e.Outputs {
 		if o.Action != "" && o.Action != "noop" {
-			s.changes = append(s.changes, converge.Change{Subject: "output " + name, Action: converge.Update})
+			s.changes = append(s.changes, converge.Change{Subject: converge.Ref{Kind: "output", Name: name}, Action: converge.Update})
 		}
 	}
 	if line := e.provisionerOutput(); line != "" {
@@ -156,7 +156,7 @@ func (s *events) add(e event) {
 func (s *events) planned() []converge.Change {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	slices.SortFunc(s.changes, func(a, b converge.Change) int { return strings.Compare(a.Subject, b.Subject) })
+	slices.SortFunc(s.changes, func(a, b converge.Change) int { return strings.Compare(a.Subject.String(), b.Subject.String()) })
 	return s.changes
 }
 

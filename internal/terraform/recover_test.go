@@ -304,7 +304,7 @@ func TestAnInterruptedApplyGoesOn(t *testing.T) {
 	tf = p.terraform(t, "1", "true")
 	rest := plan(t, tf)
 	for _, c := range rest.Changes {
-		if c.Subject == "terraform_data.first" {
+		if c.Subject.String() == "terraform_data.first" {
 			t.Errorf("what was finished is made again: %+v", c)
 		}
 	}

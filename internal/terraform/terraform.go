@@ -108,7 +108,7 @@ func (t *Terraform) Plan(ctx context.Context) (p Plan, err error) {
 		return Plan{}, err
 	}
 	if len(p.Changes) == 0 { // no event names the change
-		p.Changes = []converge.Change{{Subject: "Terraform state", Action: converge.Update}}
+		p.Changes = []converge.Change{{Subject: converge.Ref{Name: "Terraform state"}, Action: converge.Update}}
 	}
 	p.File = f.Name()
 	return p, nil

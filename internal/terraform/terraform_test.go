@@ -140,9 +140,9 @@ func TestPlanApplyOutputsDestroy(t *testing.T) {
 	}
 	first := plan(t, tf)
 	want := []converge.Change{
-		{Subject: "output generation", Action: converge.Update},
-		{Subject: "terraform_data.first", Action: converge.Create},
-		{Subject: "terraform_data.second", Action: converge.Create},
+		{Subject: converge.Ref{Kind: "output", Name: "generation"}, Action: converge.Update},
+		{Subject: converge.Ref{Name: "terraform_data.first"}, Action: converge.Create},
+		{Subject: converge.Ref{Name: "terraform_data.second"}, Action: converge.Create},
 	}
 	if diff := cmp.Diff(want, first.Changes); diff != "" {
 		t.Error(diff)
@@ -171,9 +171,9 @@ func TestPlanApplyOutputsDestroy(t *testing.T) {
 	}
 	next := plan(t, p.terraform(t, "2", "true"))
 	want = []converge.Change{
-		{Subject: "output generation", Action: converge.Update},
-		{Subject: "terraform_data.first", Action: converge.Update},
-		{Subject: "terraform_data.second", Action: converge.Replace},
+		{Subject: converge.Ref{Kind: "output", Name: "generation"}, Action: converge.Update},
+		{Subject: converge.Ref{Name: "terraform_data.first"}, Action: converge.Update},
+		{Subject: converge.Ref{Name: "terraform_data.second"}, Action: converge.Replace},
 	}
 	if diff := cmp.Diff(want, next.Changes, cmpopts.IgnoreFields(converge.Change{}, "Note")); diff != "" {
 		t.Error(diff)

@@ -20,6 +20,7 @@ import (
 	"clusterup.dev/clusterup/internal/cli"
 	"clusterup.dev/clusterup/internal/config"
 	"clusterup.dev/clusterup/internal/config/strictyaml"
+	"clusterup.dev/clusterup/internal/converge"
 )
 
 func main() {
@@ -42,7 +43,8 @@ func write(args []string) error {
 	}
 	files := map[string][]byte{"commands.md": describeCommands(cli.Commands()), "environment.schema.json": environment}
 	reflector := &jsonschema.Reflector{Anonymous: true, AllowAdditionalProperties: true} // later versions may add fields
-	for _, folder := range []string{"./internal/status", "./internal/converge"} {        // the comments are the descriptions
+	reflector.Mapper = subject
+	for _, folder := range []string{"./internal/status", "./internal/converge"} { // the comments are the descriptions
 		if err := reflector.AddGoComments(module, folder, jsonschema.WithFullComment()); err != nil {
 			return fmt.Errorf("reading the comments of %s: %w", folder, err)
 		}
@@ -95,6 +97,14 @@ func environmentSchema() ([]byte, error) {
 		return nil, fmt.Errorf("reading the comments of environment files: %w", err)
 	}
 	return encode(reflector.Reflect(&config.Environment{}), "environment")
+}
+
+// subject describes the subjects of changes, which are written as text.
+func subject(t reflect.Type) *jsonschema.Schema {
+	if t != reflect.TypeFor[converge.Ref]() {
+		return nil
+	}
+	return &jsonschema.Schema{Type: "string"}
 }
 
 // duration describes durations, which are written as text.

@@ -23,8 +23,8 @@ func TestPlanShowsChangesFieldsAndWhoSetThem(t *testing.T) {
 	Plan(&out, Terminal{}, []converge.Planned{
 		planned("tokens", converge.Plan{}, nil),
 		planned("demo/apply", converge.Plan{Changes: []converge.Change{
-			{Subject: "ConfigMap demo/site", Action: converge.Create},
-			{Subject: "Deployment demo/web", Action: converge.Update, Fields: []converge.Field{
+			{Subject: converge.Ref{Name: "ConfigMap demo/site"}, Action: converge.Create},
+			{Subject: converge.Ref{Name: "Deployment demo/web"}, Action: converge.Update, Fields: []converge.Field{
 				{Path: "spec.replicas", Old: "5", New: "3", Manager: "kubectl-scale"}, {Path: "spec.paused", New: "true"},
 			}},
 		}}, nil),

@@ -13,6 +13,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -37,25 +38,60 @@ var signs = []struct {
 	{converge.Wait, "…", "", "wait for"},
 }
 
-// Plan prints the notices and changes of all steps, and the summary.
-func Plan(w io.Writer, t Terminal, planned []converge.Planned) {
+// Plan prints the notices and changes of all steps, then the destructive changes, and the summary.
+func Plan(w io.Writer, t Terminal, planned []converge.Planned) { printPlan(w, t, planned, true) }
+
+// KnownPlan is Plan without the steps of which nothing is known yet.
+func KnownPlan(w io.Writer, t Terminal, planned []converge.Planned) { printPlan(w, t, planned, false) }
+
+func printPlan(w io.Writer, t Terminal, planned []converge.Planned, withUnknown bool) {
 	for _, p := range planned {
-		if len(p.Plan.Notices) == 0 && !p.Pending() {
-			continue
-		}
 		after := ""
-		if p.Pending() && p.Plan.After != "" {
+		switch {
+		case p.Pending() && p.Plan.After != "":
 			after = "  (known after " + p.Plan.After + ")"
+		case p.Err != nil && p.Step.Recovers:
+			after = "  (can't be planned; known after the steps before it)"
+		}
+		changes := slices.DeleteFunc(converge.Changes([]converge.Planned{p}), converge.Change.IsDestructive)
+		if len(p.Plan.Notices)+len(changes) == 0 && (after == "" || !withUnknown) {
+			continue
 		}
 		fmt.Fprintf(w, "%s%s\n", p.Step.Name, after)
 		for _, n := range p.Plan.Notices {
 			fmt.Fprintln(w, marked(t, "!", yellow, n))
 		}
-		for _, c := range p.Plan.Changes {
+		for _, c := range changes {
 			change(w, t, c)
 		}
 	}
+	Destructive(w, t, converge.Changes(planned))
 	fmt.Fprintln(w, wrap(Summary(planned), t.Columns, "  "))
+}
+
+// Destructive prints those of the changes that are destructive, with what would be lost; nothing if there are none.
+func Destructive(w io.Writer, t Terminal, changes []converge.Change) {
+	changes = slices.DeleteFunc(slices.Clone(changes), func(c converge.Change) bool { return !c.IsDestructive() })
+	if len(changes) > 0 {
+		Changes(w, t, "\n"+t.paint("destructive changes, which no later run can undo:", red), changes)
+		fmt.Fprintln(w)
+	}
+}
+
+// Unplanned prints what steps changed beyond their plans, which declared it as known after apply.
+// results has the order of planned.
+func Unplanned(w io.Writer, t Terminal, planned []converge.Planned, results []converge.Result) {
+	for i, r := range results {
+		known := slices.DeleteFunc(slices.Clone(planned[i].Plan.Changes), func(c converge.Change) bool { return c.Unknown })
+		changes := converge.Uncovered(known, r.Applied)
+		switch {
+		case len(changes) == 0:
+		case r.Outcome == converge.Done:
+			Changes(w, t, r.Step, changes)
+		default:
+			Changes(w, t, r.Step+"  (failed, so these changes may be incomplete)", changes)
+		}
+	}
 }
 
 func change(w io.Writer, t Terminal, c converge.Change) {
@@ -63,13 +99,19 @@ func change(w io.Writer, t Terminal, c converge.Change) {
 	if c.Note != "" {
 		note = "  (" + c.Note + ")"
 	}
+	if c.IsAdopting() {
+		note += "  [adopt]"
+	}
 	for _, s := range signs {
 		if s.action == c.Action {
-			fmt.Fprintln(w, marked(t, s.mark, s.color, c.Subject+note))
+			fmt.Fprintln(w, marked(t, s.mark, s.color, c.Subject.String()+note))
 		}
 	}
 	for _, f := range c.Fields {
 		printField(w, t, f)
+	}
+	if c.Loss != "" {
+		fmt.Fprintln(w, wrap("      loss: "+visible(c.Loss), t.Columns, "        "))
 	}
 }
 
@@ -81,13 +123,19 @@ func marked(t Terminal, mark, color, text string) string {
 // Summary returns a plan in one line: "plan: 3 to create, 25 steps known after apply" or
 // "nothing to do".
 func Summary(planned []converge.Planned) string {
-	counts, unknown := map[converge.Action]int{}, 0
+	counts, unknown, adopting, destructive := map[converge.Action]int{}, 0, 0, 0
 	for _, p := range planned {
 		if p.Pending() && p.Plan.After != "" {
 			unknown++
 		}
 		for _, c := range p.Plan.Changes {
 			counts[c.Action]++
+			if c.IsAdopting() {
+				adopting++
+			}
+			if c.IsDestructive() {
+				destructive++
+			}
 		}
 	}
 	parts := []string{}
@@ -102,7 +150,14 @@ func Summary(planned []converge.Planned) string {
 	if len(parts) == 0 {
 		return "nothing to do"
 	}
-	return "plan: " + strings.Join(parts, ", ")
+	summary := "plan: " + strings.Join(parts, ", ")
+	if adopting > 0 {
+		summary += fmt.Sprintf("; %d to adopt (--adopt)", adopting)
+	}
+	if destructive > 0 {
+		summary += fmt.Sprintf("; %d destructive (--allow-prune)", destructive)
+	}
+	return summary
 }
 
 // Values of one line that are longer than maxValue are shortened to shortValue characters.

@@ -126,7 +126,7 @@ func TestCertificatesAreNamed(t *testing.T) {
 func TestPlanFitsTheTerminal(t *testing.T) {
 	var out bytes.Buffer
 	Plan(&out, Terminal{Columns: 80, Color: true}, []converge.Planned{planned("demo/apply", converge.Plan{Changes: []converge.Change{
-		{Subject: "Deployment demo/web", Action: converge.Update, Note: "image not found: registry.example.com/team/web:2, and other things that are to be known", Fields: []converge.Field{
+		{Subject: converge.Ref{Name: "Deployment demo/web"}, Action: converge.Update, Note: "image not found: registry.example.com/team/web:2, and other things that are to be known", Fields: []converge.Field{
 			{Path: "spec.template.spec.containers[name=web].image", Old: "registry.example.com/web:1", New: "registry.example.com/web:2"},
 			{Path: "data.note", Old: "\x1b[2Jgone", New: "x"},
 		}},

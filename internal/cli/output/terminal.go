@@ -263,6 +263,21 @@ func (p *Progress) Say(line string) {
 	p.draw()
 }
 
+// Pause holds back all output until resume is called, so that a question can be read. Steps continue meanwhile.
+func (p *Progress) Pause() (resume func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.clear()
+	w, isLive, held := p.w, p.Live, &strings.Builder{}
+	p.w, p.Live = held, false
+	return func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.w, p.Live = w, isLive
+		fmt.Fprint(w, held)
+	}
+}
+
 // End removes the live message.
 func (p *Progress) End() {
 	p.mu.Lock()

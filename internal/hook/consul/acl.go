@@ -231,7 +231,7 @@ func (s *session) carryOut(ctx context.Context, edits []edit) error {
 func changes(edits []edit) []converge.Change {
 	var all []converge.Change
 	for _, e := range slices.SortedStableFunc(slices.Values(edits), func(a, b edit) int {
-		return cmp.Or(cmp.Compare(a.stage, b.stage), cmp.Compare(a.change.Subject, b.change.Subject))
+		return cmp.Or(cmp.Compare(a.stage, b.stage), cmp.Compare(a.change.Subject.Name, b.change.Subject.Name))
 	}) {
 		all = append(all, e.change)
 	}

@@ -46,8 +46,8 @@ func TestACLs(t *testing.T) {
 
 		plan := mend(t, w)
 		want := []converge.Change{
-			{Subject: "Consul policy app", Action: converge.Update, Fields: []converge.Field{{Path: "rules", Old: `key_prefix "" { policy = "write" }`, New: rules}}},
-			{Subject: "Consul token app/consul", Action: converge.Update, Fields: []converge.Field{
+			{Subject: converge.Ref{Name: "Consul policy app"}, Action: converge.Update, Fields: []converge.Field{{Path: "rules", Old: `key_prefix "" { policy = "write" }`, New: rules}}},
+			{Subject: converge.Ref{Name: "Consul token app/consul"}, Action: converge.Update, Fields: []converge.Field{
 				{Path: "policies", Old: "app, theirs", New: "app"}, {Path: "identities", Old: "node n1"},
 			}},
 		}

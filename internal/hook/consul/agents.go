@@ -67,7 +67,7 @@ func (a agentsStep) Plan(ctx context.Context) (converge.Plan, error) {
 	plan := converge.Plan{Notices: silent, Do: a.apply}
 	for _, l := range late {
 		plan.Changes = append(plan.Changes, converge.Change{
-			Subject: "Consul agent of pod " + l.String(), Action: converge.Run, Note: "reload, to load the new CA",
+			Subject: converge.Ref{Name: "Consul agent of pod " + l.String()}, Action: converge.Run, Note: "reload, to load the new CA",
 			Fields: []converge.Field{{Path: "node_meta." + CAMeta, Old: l.loaded, New: CAMark(s.ca)}},
 		})
 	}

@@ -36,7 +36,7 @@ func (b bootstrapStep) Plan(ctx context.Context) (converge.Plan, error) {
 		return converge.Plan{}, err
 	}
 	plan := converge.Plan{Do: b.apply}
-	run := converge.Change{Subject: "Consul ACLs", Action: converge.Run, Note: "bootstrap with the token " + bootstrapToken}
+	run := converge.Change{Subject: converge.Ref{Name: "Consul ACLs"}, Action: converge.Run, Note: "bootstrap with the token " + bootstrapToken}
 	works, err := s.tokenWorks(ctx)
 	switch {
 	case err == nil:
@@ -49,7 +49,7 @@ func (b bootstrapStep) Plan(ctx context.Context) (converge.Plan, error) {
 		return converge.Plan{}, err
 	}
 	run.Note += ", unless it has been"
-	plan.Changes = []converge.Change{{Subject: "Consul leader", Action: converge.Wait, Note: err.Error()}, run}
+	plan.Changes = []converge.Change{{Subject: converge.Ref{Name: "Consul leader"}, Action: converge.Wait, Note: err.Error()}, run}
 	return plan, nil
 }
 
@@ -131,10 +131,10 @@ func (s *session) planRotation(ctx context.Context, works bool) ([]converge.Chan
 	var changes []converge.Change
 	if !works {
 		number, _ := s.tokens.Generation(bootstrapToken)
-		changes = append(changes, converge.Change{Subject: subject(number), Action: converge.Create, Note: fmt.Sprintf("by generation %d", old[0].Number)})
+		changes = append(changes, converge.Change{Subject: converge.Ref{Name: subject(number)}, Action: converge.Create, Note: fmt.Sprintf("by generation %d", old[0].Number)})
 	}
 	for _, m := range old {
-		changes = append(changes, converge.Change{Subject: subject(m.Number), Action: converge.Delete, Note: "it was rotated"})
+		changes = append(changes, converge.Change{Subject: converge.Ref{Name: subject(m.Number)}, Action: converge.Delete, Note: "it was rotated"})
 	}
 	return changes, nil
 }

@@ -60,7 +60,7 @@ func (s *session) leftovers(_ context.Context, live *acls, tokens []token) ([]ed
 	want := s.cluster.want
 	var edits []edit
 	remove := func(stage stage, subject string, apply apply) {
-		edits = append(edits, edit{change: converge.Change{Subject: subject, Action: converge.Delete, Note: "no add-on requests it"}, stage: stage, apply: apply})
+		edits = append(edits, edit{change: converge.Change{Subject: converge.Ref{Name: subject}, Action: converge.Delete, Note: "no add-on requests it"}, stage: stage, apply: apply})
 	}
 	kept := map[string]bool{} // by id
 	for _, r := range want.rules {
@@ -99,12 +99,12 @@ func (s *session) leftovers(_ context.Context, live *acls, tokens []token) ([]ed
 // none if the object is as it should be.
 func createOrUpdate[T any](stage stage, subject string, exists bool, want *T, create, update write[T], fields ...converge.Field) []edit {
 	if !exists {
-		return []edit{{stage: stage, change: converge.Change{Subject: subject, Action: converge.Create}, apply: writing(create, want)}}
+		return []edit{{stage: stage, change: converge.Change{Subject: converge.Ref{Name: subject}, Action: converge.Create}, apply: writing(create, want)}}
 	}
 	if fields = differing(fields); len(fields) == 0 {
 		return nil
 	}
-	return []edit{{stage: stage, change: converge.Change{Subject: subject, Action: converge.Update, Fields: fields}, apply: writing(update, want)}}
+	return []edit{{stage: stage, change: converge.Change{Subject: converge.Ref{Name: subject}, Action: converge.Update, Fields: fields}, apply: writing(update, want)}}
 }
 
 func comparePolicy(live *api.ACLPolicy, want api.ACLPolicy) []edit {

@@ -128,13 +128,15 @@ const (
 // Steps returns the steps of the hook consul.quorum. The rollout comes before the wait for
 // the quorum, because an unhealthy server may need its new configuration.
 func (c *Cluster) Steps() []converge.Step {
+	pods := []string{hook.Workloads, PodsStep}
 	return []converge.Step{
 		hook.ReplaceStopped(PodsStep, c.cfg.Pods, c.cfg.Timeout),
-		{Name: BootstrapStep, After: []string{PodsStep}, Plan: bootstrapStep{c}.Plan},
+		{Name: BootstrapStep, After: []string{PodsStep}, Follows: pods, Plan: bootstrapStep{c}.Plan},
 		{Name: ACLStep, After: []string{BootstrapStep}, Plan: aclStep{c, BootstrapStep, (*session).compare}.Plan},
-		{Name: RolloutStep, After: []string{BootstrapStep, ACLStep}, Plan: rolloutStep{c}.Plan},
+		{Name: RolloutStep, After: []string{BootstrapStep, ACLStep}, Follows: pods, Plan: rolloutStep{c}.Plan},
 		{Name: QuorumStep, After: []string{BootstrapStep, RolloutStep}, Plan: quorumStep{c}.Plan},
-		{Name: GossipStep, After: []string{QuorumStep}, Plan: gossipStep{c}.Plan}, // a failed server would miss the new key
+		// A failed server would miss the new key.
+		{Name: GossipStep, After: []string{QuorumStep}, Follows: []string{hook.Workloads, QuorumStep}, Plan: gossipStep{c}.Plan},
 	}
 }
 
@@ -142,7 +144,7 @@ func (c *Cluster) Steps() []converge.Step {
 // and unused policies, tokens and keys are deleted.
 func (c *Cluster) Lastly() []converge.Step {
 	return []converge.Step{
-		{Name: AgentsStep, Plan: agentsStep{c}.Plan},
+		{Name: AgentsStep, Follows: []string{hook.Workloads}, Plan: agentsStep{c}.Plan},
 		{Name: RevokeStep, Plan: aclStep{c, ACLStep, (*session).leftovers}.Plan},
 		{Name: RetireStep, Plan: retireStep{c}.Plan},
 	}

@@ -34,7 +34,7 @@ func (g gossipStep) Plan(ctx context.Context) (converge.Plan, error) {
 	}
 	plan := converge.Plan{Do: g.apply}
 	if !ring.isCurrent() {
-		change := converge.Change{Subject: "Consul gossip key", Action: converge.Update, Note: fmt.Sprintf("%d of %d members have it, %d use it", ring.installed, ring.members, ring.primary)}
+		change := converge.Change{Subject: converge.Ref{Name: "Consul gossip key"}, Action: converge.Update, Note: fmt.Sprintf("%d of %d members have it, %d use it", ring.installed, ring.members, ring.primary)}
 		if ring.uses != "" {
 			number, _ := s.tokens.Generation(gossipToken)
 			change.Fields = []converge.Field{{Path: "primary", Old: ring.uses, New: describeGeneration(number)}}
@@ -90,7 +90,7 @@ func (r retireStep) Plan(ctx context.Context) (converge.Plan, error) {
 	}
 	plan := converge.Plan{Do: r.apply}
 	for _, old := range ring.old {
-		plan.Changes = append(plan.Changes, converge.Change{Subject: "Consul gossip key, " + describeGeneration(old.Number), Action: converge.Delete, Note: "it was rotated"})
+		plan.Changes = append(plan.Changes, converge.Change{Subject: converge.Ref{Name: "Consul gossip key, " + describeGeneration(old.Number)}, Action: converge.Delete, Note: "it was rotated"})
 	}
 	return plan, nil
 }

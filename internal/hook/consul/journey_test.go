@@ -27,7 +27,7 @@ func TestFreshServersBecomeAQuorum(t *testing.T) {
 	for _, name := range []string{consul.BootstrapStep, consul.ACLStep} {
 		for _, change := range plans[name].Changes {
 			if change.Action != converge.Wait {
-				subjects = append(subjects, string(change.Action)+" "+change.Subject)
+				subjects = append(subjects, string(change.Action)+" "+change.Subject.String())
 			}
 		}
 	}

@@ -55,7 +55,7 @@ func TestRolesAndLogins(t *testing.T) {
 		role.TemplatedPolicies = []*api.ACLTemplatedPolicy{{TemplateName: api.ACLTemplatedPolicyDNSName}}
 		_, _, err = acl.RoleUpdate(role, nil)
 		must(t, err)
-		expect(t, converge.Change{Subject: "Consul role app", Action: converge.Update, Fields: []converge.Field{
+		expect(t, converge.Change{Subject: converge.Ref{Name: "Consul role app"}, Action: converge.Update, Fields: []converge.Field{
 			{Path: "policies", Old: "app, global-management", New: "app"},
 			{Path: "description", Old: "mine", New: "clusterup: app: an application"},
 			{Path: "identities", Old: "node n, service s, templated builtin/dns"},
@@ -63,8 +63,8 @@ func TestRolesAndLogins(t *testing.T) {
 		must(t, deleteRole(acl, "app")) // with it goes the link of the token
 		expect(
 			t,
-			converge.Change{Subject: "Consul role app", Action: converge.Create},
-			converge.Change{Subject: "Consul token app/consul", Action: converge.Update, Fields: []converge.Field{{Path: "roles", New: "app"}}},
+			converge.Change{Subject: converge.Ref{Name: "Consul role app"}, Action: converge.Create},
+			converge.Change{Subject: converge.Ref{Name: "Consul token app/consul"}, Action: converge.Update, Fields: []converge.Field{{Path: "roles", New: "app"}}},
 		)
 	})
 
@@ -81,7 +81,7 @@ func TestRolesAndLogins(t *testing.T) {
 			Policies: []*api.ACLLink{{Name: "dns"}, {Name: "app"}}, Roles: []*api.ACLLink{{Name: "app"}},
 		}, nil)
 		must(t, err)
-		expect(t, converge.Change{Subject: "Consul anonymous token", Action: converge.Update, Fields: []converge.Field{
+		expect(t, converge.Change{Subject: converge.Ref{Name: "Consul anonymous token"}, Action: converge.Update, Fields: []converge.Field{
 			{Path: "policies", Old: "app, dns", New: "dns"}, {Path: "roles", Old: "app"},
 		}})
 	})
@@ -95,7 +95,7 @@ func TestRolesAndLogins(t *testing.T) {
 		method.TokenLocality = "global"
 		_, _, err = acl.AuthMethodUpdate(method, nil)
 		must(t, err)
-		expect(t, converge.Change{Subject: "Consul auth method kubernetes", Action: converge.Update, Fields: []converge.Field{
+		expect(t, converge.Change{Subject: converge.Ref{Name: "Consul auth method kubernetes"}, Action: converge.Update, Fields: []converge.Field{
 			{Path: "maxTokenTTL", Old: "1h0m0s", New: "0s"},
 			{Path: "tokenLocality", Old: "global", New: "local"},
 			{Path: "config.Host", Old: "https://elsewhere.example.org", New: "https://kubernetes.default.svc"},
@@ -132,10 +132,10 @@ func TestRolesAndLogins(t *testing.T) {
 		rules[0].Selector = ""
 		_, _, err = acl.BindingRuleUpdate(rules[0], nil)
 		must(t, err)
-		expect(t, converge.Change{Subject: subject, Action: converge.Update, Fields: []converge.Field{{Path: "selector", New: selector}}})
+		expect(t, converge.Change{Subject: converge.Ref{Name: subject}, Action: converge.Update, Fields: []converge.Field{{Path: "selector", New: selector}}})
 		_, err = acl.BindingRuleDelete(rules[0].ID, nil)
 		must(t, err)
-		expect(t, converge.Change{Subject: subject, Action: converge.Create})
+		expect(t, converge.Change{Subject: converge.Ref{Name: subject}, Action: converge.Create})
 		_, err = acl.BindingRuleDelete(theirs.ID, nil)
 		must(t, err)
 	})
@@ -248,7 +248,7 @@ func TestRevoke(t *testing.T) {
 		must(t, err)
 		subjects := []string{}
 		for _, change := range plan.Changes {
-			subjects = append(subjects, string(change.Action)+" "+change.Subject)
+			subjects = append(subjects, string(change.Action)+" "+change.Subject.String())
 		}
 		if diff := cmp.Diff(want, subjects); diff != "" {
 			t.Errorf("plan (-want +got):\n%s", diff)
@@ -288,7 +288,7 @@ func TestRevoke(t *testing.T) {
 	none := w.cluster(t, func(cfg *consul.Config) { cfg.Reviewer = nil })
 	plan, err := step(t, none, consul.RevokeStep).Plan(t.Context())
 	must(t, err)
-	if len(plan.Changes) != 1 || plan.Changes[0].Subject != "Consul auth method kubernetes" {
+	if len(plan.Changes) != 1 || plan.Changes[0].Subject.String() != "Consul auth method kubernetes" {
 		t.Errorf("plan: %+v", plan.Changes)
 	}
 	must(t, plan.Apply(t.Context()))

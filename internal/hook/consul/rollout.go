@@ -40,7 +40,7 @@ func (r rolloutStep) Plan(ctx context.Context) (converge.Plan, error) {
 	for _, server := range view.outdated() {
 		planned[server.pod.UID] = true
 		plan.Changes = append(plan.Changes, converge.Change{
-			Subject: "Consul server " + server.pod.Name, Action: converge.Replace, Note: "new revision; " + view.reason(server),
+			Subject: converge.Ref{Kind: "Consul server", Name: server.pod.Name}, Action: converge.Replace, Note: "new revision; " + view.reason(server),
 		})
 	}
 	if pending := view.pending(); pending != "" {

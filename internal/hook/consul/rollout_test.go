@@ -46,7 +46,7 @@ func TestRolloutUnderWrites(t *testing.T) {
 	m.stop(t, "rollout")
 	var order []string
 	for _, change := range want {
-		order = append(order, strings.TrimPrefix(change.Subject, "Consul server "))
+		order = append(order, strings.TrimPrefix(change.Subject.String(), "Consul server "))
 	}
 	if diff := cmp.Diff(order, pods.gone()); diff != "" {
 		t.Errorf("order (-want +got):\n%s", diff)
@@ -91,7 +91,7 @@ func TestRolloutUnderWrites(t *testing.T) {
 func planned(w *world, leader int) []converge.Change {
 	var changes []converge.Change
 	add := func(i int, why string) {
-		changes = append(changes, converge.Change{Subject: "Consul server " + w.pod(i), Action: converge.Replace, Note: "new revision; " + why})
+		changes = append(changes, converge.Change{Subject: converge.Ref{Kind: "Consul server", Name: w.pod(i)}, Action: converge.Replace, Note: "new revision; " + why})
 	}
 	for i := servers - 1; i >= 0; i-- {
 		if i != leader {

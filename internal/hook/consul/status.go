@@ -200,7 +200,7 @@ func (q quorumStep) Plan(ctx context.Context) (converge.Plan, error) {
 	}
 	plan := converge.Plan{Do: q.apply}
 	if pending != "" {
-		plan.Changes = []converge.Change{{Subject: "Consul quorum", Action: converge.Wait, Note: pending}}
+		plan.Changes = []converge.Change{{Subject: converge.Ref{Name: "Consul quorum"}, Action: converge.Wait, Note: pending}}
 	}
 	if pods, err := q.pods(ctx); err == nil { // the notices are optional
 		plan.Notices = sharedNodes(pods)

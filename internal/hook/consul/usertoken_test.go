@@ -63,7 +63,7 @@ func TestUserToken(t *testing.T) {
 		must(t, err)
 		var got []string
 		for _, change := range plan.Changes {
-			subject := change.Subject
+			subject := change.Subject.String()
 			if id, description, ok := strings.Cut(subject, " ("); ok && strings.HasPrefix(id, "Consul token ") {
 				subject = "token of " + strings.TrimSuffix(description, ")")
 			}

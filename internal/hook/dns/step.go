@@ -108,7 +108,7 @@ func (d *DNS) edit(ctx context.Context, wanted bool) (edit, error) {
 		return edit{}, hint.With(fmt.Errorf("%s: its Corefile: %w", d.Object, err), "%s", advice)
 	}
 	return edit{was: was, text: changed.String(), changes: []converge.Change{{
-		Subject: d.Object, Action: converge.Update, Note: note,
+		Subject: converge.Ref{Name: d.Object}, Action: converge.Update, Note: note,
 		Fields: []converge.Field{{Path: "data.Corefile, block " + domain, Old: now.block, New: block}},
 	}}}, nil
 }

@@ -110,7 +110,7 @@ func TestDrift(t *testing.T) {
 	}
 	f.meddle = func() { f.text, f.version = strings.Replace(f.text, "ttl 30", "ttl 10", 1), f.version+1 }
 	want := []converge.Change{{
-		Subject: "ConfigMap kube-system/coredns", Action: converge.Update, Note: "names of consul go to Service consul/consul-dns",
+		Subject: converge.Ref{Name: "ConfigMap kube-system/coredns"}, Action: converge.Update, Note: "names of consul go to Service consul/consul-dns",
 		Fields: []converge.Field{{
 			Path: "data.Corefile, block consul", Old: strings.Replace(dns().block("10.96.0.20"), "cache 5", "cache 300", 1), New: dns().block("10.96.0.20"),
 		}},

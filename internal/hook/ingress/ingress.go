@@ -193,7 +193,7 @@ func (i *Ingress) plan(ctx context.Context) (converge.Plan, error) {
 	}
 	plan := converge.Plan{Notices: s.notices(), Do: i.awaitAnswers}
 	if !s.Whole() {
-		plan.Changes = []converge.Change{{Subject: "answers of the controllers", Action: converge.Wait, Note: s.pending()}}
+		plan.Changes = []converge.Change{{Subject: converge.Ref{Name: "answers of the controllers"}, Action: converge.Wait, Note: s.pending()}}
 	}
 	return plan, nil
 }

@@ -40,7 +40,7 @@ func (s session) compare(ctx context.Context, items []item) error {
 			live, exists, err := s.read(gctx, *it, mounts)
 			if isStatus(err, http.StatusForbidden) {
 				forbidden[i] = fmt.Errorf("reading %s: %w", it.subject, err)
-				it.change, it.notice = &converge.Change{Subject: it.subject, Action: converge.Update, Note: unseenNote}, ""
+				it.change, it.notice = &converge.Change{Subject: converge.Ref{Name: it.subject}, Action: converge.Update, Note: unseenNote, Unknown: true}, ""
 				return nil
 			}
 			if err != nil {
@@ -122,7 +122,7 @@ func (it item) compare(ctx context.Context, live map[string]any, exists bool) (*
 			return nil, notice, wrap(err, it.subject)
 		}
 	}
-	change := &converge.Change{Subject: it.subject, Action: converge.Update, Note: it.brief, Fields: fields}
+	change := &converge.Change{Subject: converge.Ref{Name: it.subject}, Action: converge.Update, Note: it.brief, Fields: fields}
 	switch {
 	case exists && len(fields) == 0:
 		return nil, "", nil

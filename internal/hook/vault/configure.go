@@ -23,7 +23,7 @@ import (
 type configureStep struct{ v *Vault }
 
 // rootToken is the change that ends the first configuration.
-var rootToken = converge.Change{Subject: "root token", Action: converge.Delete, Note: "revoke it, prove it, and delete its sealed copy"}
+var rootToken = converge.Change{Subject: converge.Ref{Name: "root token"}, Action: converge.Delete, Note: "revoke it, prove it, and delete its sealed copy"}
 
 func (s configureStep) Plan(ctx context.Context) (converge.Plan, error) {
 	plan := converge.Plan{After: UnsealStep}

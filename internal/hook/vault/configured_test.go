@@ -68,11 +68,11 @@ func testConfigured(t *testing.T, g *ground) {
 	}
 	for _, c := range plan.Changes {
 		want := converge.Create
-		if c.Subject == "policy clusterup" || c.Subject == "policy "+ObjectsPolicy {
+		if c.Subject.String() == "policy clusterup" || c.Subject.String() == "policy "+ObjectsPolicy {
 			want = converge.Update
 		}
 		if c.Action != want {
-			t.Errorf("%s %s %q, want %s", c.Action, c.Subject, c.Note, want)
+			t.Errorf("%s %s %q, want %s", c.Action, c.Subject.String(), c.Note, want)
 		}
 	}
 	if got := len(plan.Changes); got != 26 {
@@ -173,7 +173,7 @@ func testConfiguredDrift(t *testing.T, w *world, admin person) {
 	}
 	var got []string
 	for _, c := range changes {
-		line := string(c.Action) + " " + c.Subject
+		line := string(c.Action) + " " + c.Subject.String()
 		for _, f := range c.Fields {
 			line += " " + f.Path
 		}
@@ -239,7 +239,7 @@ func testUnseen(t *testing.T, w *world, admin person) {
 func testOtherCA(t *testing.T, w *world) {
 	w.authority.tokens = makeTokens(t, environmentCA)
 	plan, err := w.open(t).step(t, "vault/configure").Plan(t.Context())
-	if err != nil || len(plan.Changes) != 1 || plan.Changes[0].Subject != "intermediate of pki/" || plan.Changes[0].Fields[0].Path != "issued by" {
+	if err != nil || len(plan.Changes) != 1 || plan.Changes[0].Subject.String() != "intermediate of pki/" || plan.Changes[0].Fields[0].Path != "issued by" {
 		t.Fatalf("%+v, %v", plan.Changes, err)
 	}
 	if _, err := run(t.Context(), w.open(t)); err != nil {
@@ -300,7 +300,7 @@ func (p person) field(t *testing.T, path, name string) any {
 
 func subjects(changes []converge.Change) (all []string) {
 	for _, c := range changes {
-		all = append(all, string(c.Action)+" "+c.Subject)
+		all = append(all, string(c.Action)+" "+c.Subject.String())
 	}
 	return all
 }

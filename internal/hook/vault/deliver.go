@@ -46,7 +46,7 @@ func deliveries(due []custody.Due) []converge.Change {
 	var changes []converge.Change
 	for _, d := range due {
 		changes = append(changes, converge.Change{
-			Subject: "key shares of " + d.Holder, Action: converge.Run,
+			Subject: converge.Ref{Name: "key shares of " + d.Holder}, Action: converge.Run,
 			Note: fmt.Sprintf("send %d, sealed, by %s to %s", d.Shares(), d.Sender.Way(), d.Address),
 		})
 	}

@@ -86,7 +86,7 @@ func TestDeliver(t *testing.T) {
 	v, e, j := dealtTo(t, bird, custody.Folder{Dir: dir})
 	step := v.deliverStep()
 	plan, err := step.Plan(t.Context())
-	if err != nil || len(plan.Changes) != 5 || plan.Changes[0].Subject != "key shares of alice" || !strings.Contains(plan.Changes[0].Note, "send 2, sealed, by pigeon to loft of alice") {
+	if err != nil || len(plan.Changes) != 5 || plan.Changes[0].Subject.String() != "key shares of alice" || !strings.Contains(plan.Changes[0].Note, "send 2, sealed, by pigeon to loft of alice") {
 		t.Fatalf("%+v, %v", plan, err)
 	}
 	err = plan.Apply(t.Context())

@@ -63,7 +63,7 @@ func (s initStep) Plan(ctx context.Context) (plan converge.Plan, err error) {
 		}
 	}
 	plan.Do = func(ctx context.Context) error { return s.apply(ctx, work) }
-	change := converge.Change{Subject: "Vault", Action: converge.Run, Note: string(work)}
+	change := converge.Change{Subject: converge.Ref{Name: "Vault"}, Action: converge.Run, Note: string(work)}
 	switch {
 	case !known && work == initNothing:
 		change.Action, change.Note = converge.Wait, "no replica answers yet"

@@ -186,10 +186,10 @@ func (l leftover) plan() converge.Plan {
 		if _, is := loginAt(path); is {
 			note += "; it ends the tokens of this user"
 		}
-		plan.Changes = append(plan.Changes, converge.Change{Subject: l.listed[path], Action: converge.Delete, Note: note})
+		plan.Changes = append(plan.Changes, converge.Change{Subject: converge.Ref{Name: l.listed[path]}, Action: converge.Delete, Note: note})
 	}
 	if len(l.kept) < len(l.listed) {
-		plan.Changes = append(plan.Changes, converge.Change{Subject: "policy " + ObjectsPolicy, Action: converge.Update, Note: objectsNote})
+		plan.Changes = append(plan.Changes, converge.Change{Subject: converge.Ref{Name: "policy " + ObjectsPolicy}, Action: converge.Update, Note: objectsNote})
 	}
 	return plan
 }

@@ -32,7 +32,7 @@ func (s rolloutStep) Plan(ctx context.Context) (plan converge.Plan, err error) {
 			note += ", so Vault is away until the new pod is unsealed"
 		}
 		planned[r.pod.UID] = true
-		plan.Changes = append(plan.Changes, converge.Change{Subject: "Vault " + r.pod.Name, Action: converge.Replace, Note: note})
+		plan.Changes = append(plan.Changes, converge.Change{Subject: converge.Ref{Kind: "Vault", Name: r.pod.Name}, Action: converge.Replace, Note: note})
 	}
 	plan.Do = func(ctx context.Context) error { return s.apply(ctx, planned) }
 	return plan, nil

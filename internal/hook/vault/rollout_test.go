@@ -59,7 +59,7 @@ func testRollout(t *testing.T, g *ground) {
 		t.Fatal(err)
 	}
 	plan, err := step.Plan(t.Context())
-	if err != nil || len(plan.Changes) != 3 || plan.Changes[2].Subject != "Vault "+status.Active || !strings.Contains(plan.Changes[2].Note, "active, hands over to another first") {
+	if err != nil || len(plan.Changes) != 3 || plan.Changes[2].Subject.String() != "Vault "+status.Active || !strings.Contains(plan.Changes[2].Note, "active, hands over to another first") {
 		t.Fatalf("%+v, %v", plan.Changes, err)
 	}
 	served := w.keepAsking(t)
@@ -90,7 +90,7 @@ func testRollout(t *testing.T, g *ground) {
 		w.replace = func(n int) { replaced = append(replaced, podName(n)); w.start(t, n) }
 		pods := v.step(t, "vault/pods")
 		plan, err := pods.Plan(t.Context())
-		if err != nil || len(plan.Changes) != 1 || plan.Changes[0].Subject != "Pod vault-1" {
+		if err != nil || len(plan.Changes) != 1 || plan.Changes[0].Subject.String() != "Pod vault-1" {
 			t.Fatalf("%+v, %v", plan.Changes, err)
 		}
 		if _, err := run(t.Context(), v); err != nil {

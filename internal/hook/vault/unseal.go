@@ -32,7 +32,7 @@ func (s unsealStep) Plan(ctx context.Context) (plan converge.Plan, err error) {
 	}
 	plan.Do = s.apply
 	for _, r := range replicas {
-		change := converge.Change{Subject: "Vault " + r.pod.Name, Action: converge.Run, Note: "unseal"}
+		change := converge.Change{Subject: converge.Ref{Kind: "Vault", Name: r.pod.Name}, Action: converge.Run, Note: "unseal"}
 		switch {
 		case r.serves():
 			continue
@@ -44,7 +44,7 @@ func (s unsealStep) Plan(ctx context.Context) (plan converge.Plan, err error) {
 		plan.Changes = append(plan.Changes, change)
 	}
 	if _, ok := active(replicas); !ok && plan.Empty() {
-		plan.Changes = []converge.Change{{Subject: "Vault", Action: converge.Wait, Note: "no replica is active"}}
+		plan.Changes = []converge.Change{{Subject: converge.Ref{Name: "Vault"}, Action: converge.Wait, Note: "no replica is active"}}
 	}
 	return plan, nil
 }

@@ -79,11 +79,12 @@ func New(cfg Config) *Vault {
 // Steps returns vault/pods, vault/init, vault/unseal, vault/rollout and vault/configure.
 // Each depends on the one before it.
 func (v *Vault) Steps() []converge.Step {
+	pods := []string{hook.Workloads, "vault/pods", InitStep}
 	return []converge.Step{
 		hook.ReplaceStopped("vault/pods", v.cfg.Cluster, v.cfg.Timeout),
 		{Name: InitStep, After: []string{"vault/pods"}, Plan: initStep{v}.Plan, Destroy: initStep{v}.Destroy},
-		{Name: UnsealStep, After: []string{InitStep}, Plan: unsealStep{v}.Plan},
-		{Name: "vault/rollout", After: []string{UnsealStep}, Plan: rolloutStep{v}.Plan},
+		{Name: UnsealStep, After: []string{InitStep}, Follows: pods, Plan: unsealStep{v}.Plan},
+		{Name: "vault/rollout", After: []string{UnsealStep}, Follows: pods, Plan: rolloutStep{v}.Plan},
 		{Name: ConfigureStep, After: []string{"vault/rollout"}, Plan: configureStep{v}.Plan},
 	}
 }

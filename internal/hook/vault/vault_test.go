@@ -242,7 +242,7 @@ func testDrift(t *testing.T, g *ground) {
 	}
 	var subjects []string
 	for _, c := range changes {
-		subjects = append(subjects, string(c.Action)+" "+c.Subject)
+		subjects = append(subjects, string(c.Action)+" "+c.Subject.String())
 	}
 	want := "create audit device stdout,update policy app,update role demo"
 	if got := strings.Join(subjects, ","); got != want {

@@ -100,7 +100,7 @@ func (p *Plan) IsEmpty() bool { return len(p.pending()) == 0 }
 func lines(p *Plan) string {
 	var b strings.Builder
 	for _, change := range p.Changes() {
-		fmt.Fprintf(&b, "%s %s\n", change.Action, change.Subject)
+		fmt.Fprintf(&b, "%s %s\n", change.Action, change.Subject.String())
 		for _, f := range change.Fields {
 			manager, _, _ := strings.Cut(f.Manager, " at ")
 			fmt.Fprintf(&b, "  %s: %s -> %s (%s)\n", f.Path, f.Old, f.New, manager)

@@ -28,11 +28,11 @@ func wantDrift(t *testing.T, c *kube.Cluster, objs []*unstructured.Unstructured,
 	t.Helper()
 	var want, got []string
 	for _, change := range p.Changes() {
-		if strings.HasPrefix(change.Subject, "Secret ") {
+		if strings.HasPrefix(change.Subject.String(), "Secret ") {
 			continue
 		}
 		for _, f := range change.Fields {
-			want = append(want, fmt.Sprintf("%s: %s by %s", change.Subject, inDriftAsWhole.ReplaceAllString(f.Path, ""), f.Manager))
+			want = append(want, fmt.Sprintf("%s: %s by %s", change.Subject.String(), inDriftAsWhole.ReplaceAllString(f.Path, ""), f.Manager))
 		}
 	}
 	for _, o := range objs {

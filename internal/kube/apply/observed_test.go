@@ -71,7 +71,7 @@ func TestObservedMissesNothing(t *testing.T) {
 func noted(p *Plan) string {
 	text := lines(p)
 	for _, change := range p.Changes() {
-		text += change.Subject + ": " + change.Note + "\n"
+		text += change.Subject.String() + ": " + change.Note + "\n"
 	}
 	return text
 }

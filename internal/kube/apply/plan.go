@@ -82,7 +82,10 @@ func (p *Plan) Observed() *Observed { return p.options.Observed }
 func (p *Plan) Changes() []converge.Change {
 	var changes []converge.Change
 	for _, o := range p.pending() {
-		changes = append(changes, converge.Change{Subject: o.Ref.String(), Action: o.Action, Note: o.Note, Fields: o.Fields})
+		changes = append(changes, converge.Change{
+			Subject: o.Ref.Subject(), Action: o.Action, Note: o.Note, Fields: o.Fields,
+			Precondition: o.Ref.UID, Unknown: o.guessed,
+		})
 	}
 	return changes
 }
