@@ -170,6 +170,7 @@ type Inventory struct {
 	Attempt int64 // the last attempt that is included; 0 when there was none
 
 	digests []string // of these releases without duplicates, the current one first
+	entries []Entry  // of these releases, in the same order
 	origins map[Ref]Origin
 	current map[string]Entry // the add-ons of the current release
 	largest map[string]int   // the most objects that any of the releases has of each add-on
@@ -184,6 +185,17 @@ type Origin struct {
 
 // Origin returns that of one of Refs.
 func (i Inventory) Origin(ref Ref) Origin { return i.origins[ref.identity()] }
+
+// Addons returns the names of all add-ons, each after those that it needed.
+func (i Inventory) Addons() []string {
+	var names []string
+	for _, entry := range i.entries {
+		if !slices.Contains(names, entry.Name) {
+			names = append(names, entry.Name)
+		}
+	}
+	return names
+}
 
 // Had returns how many objects an add-on has in the current release. If that lacks the
 // add-on, it returns the highest number of the attempts, and current is false.
@@ -266,6 +278,7 @@ func (l *Library) Inventory(ctx context.Context) (Inventory, error) {
 }
 
 func (i *Inventory) add(entry Entry, current bool) {
+	i.entries = append(i.entries, entry)
 	if current {
 		i.current[entry.Name] = entry
 	}
