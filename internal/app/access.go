@@ -125,7 +125,7 @@ func (s *Session) IsKnown(ctx context.Context, r Rotation) (bool, error) {
 // FinishRemoval forgets former operators, after everything that they knew was rotated, and signs the backups that pods have
 // written since.
 func (s *Session) FinishRemoval(ctx context.Context) error {
-	if _, err := s.rewrite(ctx, secret.BackupsFolder, s.signingKey, nil); err != nil {
+	if err := s.rewrite(ctx, secret.BackupsFolder, s.signingKey, nil); err != nil {
 		return fmt.Errorf("signing the backups: %w", err)
 	}
 	key := s.signingKey.Newest()
@@ -155,7 +155,7 @@ func (s *Session) NotRotated() []string {
 // reencrypt encrypts all encrypted objects to the operators of the environment file. Key shares of Vault stay encrypted to
 // their holders.
 func (s *Session) reencrypt(ctx context.Context, key secret.SigningKey) error {
-	_, err := s.rewrite(ctx, "", key, func(name string, data []byte) ([]byte, error) {
+	err := s.rewrite(ctx, "", key, func(name string, data []byte) ([]byte, error) {
 		folder, _, _ := strings.Cut(name, "/")
 		if !strings.HasSuffix(name, ".age") || !slices.Contains([]string{"tokens", "objects", "backups"}, folder) {
 			return data, nil

@@ -20,7 +20,6 @@ import (
 	"clusterup.dev/clusterup/internal/kube/apply"
 	"clusterup.dev/clusterup/internal/localcluster"
 	"clusterup.dev/clusterup/internal/release"
-	"clusterup.dev/clusterup/internal/secret"
 	"clusterup.dev/clusterup/internal/store"
 )
 
@@ -32,6 +31,13 @@ func (s *Session) Destroy(ctx context.Context, purge bool, observe func(converge
 	}
 	if s.terraform != nil {
 		if err := s.terraform.CheckCluster(ctx); err != nil {
+			return "", err
+		}
+	}
+	var purging *store.Purge
+	if purge && s.s3 != nil {
+		var err error
+		if purging, err = s.planPurge(ctx); err != nil {
 			return "", err
 		}
 	}
@@ -61,23 +67,10 @@ func (s *Session) Destroy(ctx context.Context, purge bool, observe func(converge
 	case s.s3 == nil:
 		left = "nothing is left"
 	case purge:
-		if err := s.lease.Check(ctx); err != nil {
-			return "", fmt.Errorf("before emptying the bucket: %w", err)
-		}
-		if err := s.lockFile.forgetState(); err != nil {
+		if err := applyPurge(ctx, purging, s.lease, s.lockFile); err != nil {
 			return "", err
 		}
-		keep := func(key string) bool { return !own(key) || key == secret.SigningKeyObject } // the next run needs it if this one is killed
-		if err := s.s3.DeletePrefix(ctx, keep); err != nil {
-			return "", fmt.Errorf("emptying the bucket: %w", err)
-		}
-		if err := s.lockFile.remove(); err != nil {
-			return "", err
-		}
-		if err := s.s3.DeletePrefix(ctx, func(key string) bool { return key != secret.SigningKeyObject }); err != nil {
-			return "", fmt.Errorf("emptying the bucket: %w", err)
-		}
-		left = "nothing is left"
+		left = cmp.Or(purging.Left(), "nothing is left")
 	}
 	switch {
 	case !s.isEKS():
@@ -87,18 +80,19 @@ func (s *Session) Destroy(ctx context.Context, purge bool, observe func(converge
 			return "", err
 		}
 		left = strings.TrimSuffix("only the bucket is left, without data of this environment; "+deletion, "; ")
+		left = strings.TrimSuffix(left+"; "+purging.Left(), "; ")
 	default:
 		left = "the KMS key " + s.SealKey() + " stays, and " + left
 	}
 	if s.local != nil || s.server != nil {
-		return left, s.leaveMachine(ctx, purge)
+		return left, s.leaveMachine(ctx, purge, purging)
 	}
-	s.Close()
-	if purge && s.s3 != nil { // the lock is deleted last, unless another run has taken it
-		if was, err := store.Inspect(s.base, s.s3); err == nil && !was.Held {
-			return left, s.bucket.Delete(s.base, store.LockKey)
+	if purging != nil {
+		if err := purging.DeleteLock(s.base, s.lease); err != nil {
+			return "", err
 		}
 	}
+	s.Close()
 	return left, nil
 }
 
@@ -129,29 +123,26 @@ func (s *Session) checkStoreLost(ctx context.Context) error {
 	return s.notElsewhere(ctx, cluster)
 }
 
-// own reports whether clusterup writes a key of the store. Other programs and environments
-// may have objects below the same prefix.
-func own(key string) bool {
-	family, rest, inFolder := strings.Cut(key, "/")
-	if !inFolder {
-		return slices.Contains([]string{bindingKey, "current.json", "pin.json", secret.SigningKeyObject}, key)
-	}
-	folders := []string{"terraform", "tokens", "objects", "releases", "attempts", "runs", "vault", "keys", "observed", "backups"}
-	return rest != "" && slices.Contains(folders, family)
-}
-
 // leaveMachine removes everything of the environment from this machine while the run lock is still held, and then stops
-// the local store, which has the lock.
-func (s *Session) leaveMachine(ctx context.Context, purge bool) error {
+// the local store, which has the lock. A purge deletes the store, unless it has foreign objects.
+func (s *Session) leaveMachine(ctx context.Context, purge bool, purging *store.Purge) error {
 	if s.local != nil { // Terraform's module has done this already, unless its state was empty
 		if err := localcluster.Remove(ctx, *s.local); err != nil {
 			return err
 		}
 	}
+	hasForeign := purging != nil && len(purging.Kept) > 0
+	if hasForeign {
+		if err := purging.DeleteLock(s.base, s.lease); err != nil {
+			return err
+		}
+		s.say("the S3 server's data stay in %s: delete that folder if you don't need them",
+			localcluster.StoreFolder(*cmp.Or(s.server, s.local)))
+	}
 	s.Close()
 	ctx = s.base // the lease has ended
 	machine := *cmp.Or(s.server, s.local)
-	if purge {
+	if purge && !hasForeign {
 		return localcluster.PurgeStore(ctx, machine)
 	}
 	return errors.Join(localcluster.RememberFile(machine, ""), localcluster.StopStore(ctx, machine))

@@ -27,8 +27,11 @@ func (w *world) signed(t *testing.T) *store.S3 {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return w.bucket.Signed(key.Sign)
+	return w.owned().Signed(key.Sign)
 }
+
+// owned is the bucket for a writer who imitates the record of ownership, and lacks the signing key.
+func (w *world) owned() *store.S3 { return w.bucket.OwnedBy(store.Owner{Environment: w.name}) }
 
 func (w *world) lockFile() string { return filepath.Join(w.dir, "environments", w.name+".lock.yaml") }
 
@@ -50,7 +53,12 @@ func (w *world) deleteToken(t *testing.T, id string) {
 
 // forgedBucket proves that someone who can write to the bucket, and knows the operators' public keys, changes nothing: what is
 // planted, replaced, moved, truncated, deleted or put back is refused by its name, or has no effect.
-func forgedBucket(t *testing.T, w *world) {
+func forgedBucket(t *testing.T, w *world) { attackBucket(t, w, w.bucket) }
+
+// forgedOwner proves the same for an attacker who imitates the record of ownership.
+func forgedOwner(t *testing.T, w *world) { attackBucket(t, w, w.owned()) }
+
+func attackBucket(t *testing.T, w *world, attacker *store.S3) {
 	w.addon(t, "demo", "tokens: [{name: admin, kind: password, length: 32}, {name: ca, kind: ca, commonName: Demo}]")
 	w.mustRun(t)
 	first := w.current(t)
@@ -125,7 +133,7 @@ func forgedBucket(t *testing.T, w *world) {
 		{"pin an older release", "pin.json", []byte(`{"apiVersion":"clusterup.dev/v1alpha1","kind":"Pin","release":"` + first + `","asked":"` + s.requested() + `","fence":99}`), "pin.json"},
 		{"change a release", index, []byte(strings.Replace(string(read(index)), "demo", "evil", 1)), ""}, // it is staged again, or refused
 		{"delete a release", index, nil, ""},
-		{"plant an attempt", "attempts/000099.json", []byte(`{"release":"` + first + `"}`), ""},
+		{"plant an attempt", "attempts/00000099.json", []byte(`{"release":"` + first + `"}`), ""},
 		{"change the history", find("runs/"), []byte(`{}`), ""},
 		{"forget what was observed", find(observedPrefix), []byte(`{}`), ""},
 	} {
@@ -133,7 +141,7 @@ func forgedBucket(t *testing.T, w *world) {
 		if attack.data == nil {
 			err = w.bucket.Delete(t.Context(), attack.key)
 		} else {
-			err = w.bucket.Put(t.Context(), attack.key, attack.data)
+			err = attacker.Put(t.Context(), attack.key, attack.data)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -155,9 +163,7 @@ func forgedBucket(t *testing.T, w *world) {
 		if attack.key == secret.SigningKeyObject {
 			to = w.bucket
 		}
-		if before == nil {
-			err = w.bucket.Delete(t.Context(), attack.key)
-		} else {
+		if err = w.bucket.Delete(t.Context(), attack.key); err == nil && before != nil {
 			err = to.Put(t.Context(), attack.key, before)
 		}
 		if err != nil {
@@ -167,30 +173,9 @@ func forgedBucket(t *testing.T, w *world) {
 	w.mustRun(t)
 }
 
-// adoptedBucket proves that an environment of a version without signatures gets them at the next run, and that only the lock
-// file of an environment that was purged is removed.
-func adoptedBucket(t *testing.T, w *world) {
+// lockFileRemoved proves that only a purge removes the lock file.
+func lockFileRemoved(t *testing.T, w *world) {
 	w.mustRun(t)
-	for _, key := range w.keys(t) {
-		data, _, err := w.bucket.Get(t.Context(), key)
-		if err == nil && key == secret.SigningKeyObject {
-			err = w.bucket.Delete(t.Context(), key)
-		} else if err == nil {
-			err = w.bucket.Put(t.Context(), key, data) // without a signature
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := os.Remove(w.lockFile()); err != nil {
-		t.Fatal(err)
-	}
-	w.mustRun(t)
-	for _, key := range w.keys(t) {
-		if _, _, err := w.signed(t).Get(t.Context(), key); err != nil && own(key) && key != secret.SigningKeyObject {
-			t.Error(err)
-		}
-	}
 	w.destroy(t, false)
 	if _, err := os.Stat(w.lockFile()); err != nil {
 		t.Error(err)

@@ -70,7 +70,7 @@ func observedKept(t *testing.T, w *world) {
 	}
 
 	for name, data := range map[string][]byte{"damaged": []byte("not what was written"), "an older one": first} {
-		if err := w.bucket.Put(t.Context(), key, data); err != nil {
+		if err := w.owned().Put(t.Context(), key, data); err != nil {
 			t.Fatal(err)
 		}
 		if err := w.run(t, w.hold(t), unchanged); err != nil {

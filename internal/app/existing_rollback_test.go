@@ -220,7 +220,7 @@ func damagedRollback(t *testing.T, w *world) {
 			if damage == nil {
 				err = w.bucket.Delete(t.Context(), key)
 			} else {
-				err = w.bucket.Put(t.Context(), key, damage)
+				err = w.owned().Put(t.Context(), key, damage)
 			}
 			if err != nil {
 				t.Fatal(err)

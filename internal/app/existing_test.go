@@ -21,7 +21,7 @@ type servers struct {
 // TestExisting proves what clusterup does with a cluster that it did not build, on
 // a real API server and a real S3 server.
 func TestExisting(t *testing.T) {
-	s := servers{s3: testservers.S3(t), kubeconfig: testservers.Cluster(t)}
+	s := servers{s3: testservers.VersionedS3(t), kubeconfig: testservers.Cluster(t)}
 	for key, value := range map[string]string{
 		"AWS_ACCESS_KEY_ID": s.s3.AccessKey, "AWS_SECRET_ACCESS_KEY": s.s3.SecretKey.RevealString(),
 		"AWS_CONFIG_FILE": "/dev/null", "AWS_SHARED_CREDENTIALS_FILE": "/dev/null", "AWS_EC2_METADATA_DISABLED": "true",
@@ -83,7 +83,15 @@ func TestExisting(t *testing.T) {
 		{"folder", newFolder},
 		{"interrupted", interrupted},
 		{"forged", forgedBucket},
-		{"adopted", adoptedBucket},
+		{"imitated", forgedOwner},
+		{"lockfile", lockFileRemoved},
+		{"bucket-shared", foreignObjectsStay},
+		{"bucket-taken", foreignKeyRefused},
+		{"bucket-declined", declinedPlanWritesNothing},
+		{"bucket-legacy", legacyBucket},
+		{"bucket-interrupted", interruptedPurge},
+		{"bucket-keyless", purgeWithoutSigningKey},
+		{"bucket-unsuitable", unsuitableServer},
 		{"module", ownModule},
 		{"operators", operatorsJoinAndLeave},
 		{"given", givenToken},

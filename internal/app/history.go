@@ -24,7 +24,7 @@ type history struct {
 // begin adds a run to the history, with its release if it is known, and returns a function
 // that adds its result. No run fails because the history can't be written.
 func (s *Session) begin(ctx context.Context, digest string, planned []converge.Planned) (end func(ctx context.Context, results []converge.Result, err error)) {
-	if s.s3 == nil || s.unverified != nil { // nothing can be signed
+	if !s.hasStoredKey() { // nothing can be signed
 		return func(context.Context, []converge.Result, error) {}
 	}
 	begun := time.Now()

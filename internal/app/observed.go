@@ -5,6 +5,7 @@ package app
 import (
 	"context"
 	"errors"
+	"sync"
 
 	"clusterup.dev/clusterup/internal/kube/apply"
 	"clusterup.dev/clusterup/internal/secret"
@@ -39,18 +40,39 @@ func (s *Session) readObserved(ctx context.Context, addon string) *apply.Observe
 	}
 	data, _, err := s.bucket.Get(ctx, observedKey(here.UID, addon))
 	if errors.Is(err, store.ErrForged) {
-		data = nil // the next one replaces it
+		data = nil // the next one replaces it, unless it is foreign
 	} else if err != nil && !errors.Is(err, store.ErrNotFound) {
 		return nil
 	}
 	return apply.ReadObserved(data, here.UID, secret.NewString(secret.HMAC(library.Key, []byte(observedPurpose))))
 }
 
-// saveObserved stores what a plan observed, if this run may write. An error costs the next
-// run time only.
+// saveObserved stores what a plan observed, if this run may write. While all steps are planned, it leaves that to
+// flushObserved, because the operator may decline the plan.
 func (s *Session) saveObserved(ctx context.Context, addon string, plan *apply.Plan) {
 	if observed := plan.Observed(); observed != nil && s.lease != nil {
-		_ = observed.Save(func(data []byte) error { return s.bucket.Put(ctx, observedKey(observed.Cluster, addon), data) })
+		s.unsaved.Store(addon, observed)
+		if s.planning.Load() == nil {
+			s.writeObserved(ctx, addon)
+		}
+	}
+}
+
+// flushObserved stores what planning has observed.
+func (s *Session) flushObserved(ctx context.Context) {
+	var writes sync.WaitGroup
+	for _, target := range s.targets() {
+		writes.Go(func() { s.writeObserved(ctx, target.name) })
+	}
+	writes.Wait()
+}
+
+// writeObserved ignores errors, which only cost the next run time.
+func (s *Session) writeObserved(ctx context.Context, addon string) {
+	unsaved, _ := s.unsaved.LoadAndDelete(addon)
+	if observed, ok := unsaved.(*apply.Observed); ok {
+		key := observedKey(observed.Cluster, addon)
+		_ = observed.Save(func(data []byte) error { return s.bucket.Put(ctx, key, data) })
 	}
 }
 

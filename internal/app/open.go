@@ -39,6 +39,7 @@ func (s *Session) openStorage(ctx context.Context) (err error) {
 		}
 	}
 	if s.s3 != nil {
+		s.s3 = s.s3.OwnedBy(s.bucketOwner())
 		s.bucket = s.s3
 	}
 	return s.verifyBucket(ctx)

@@ -45,7 +45,7 @@ func TestPinIsRefused(t *testing.T) {
 		data []byte
 		says string
 	}{
-		{w.bucket, bytes.ReplaceAll(pin, []byte(first), []byte(second)), "pin.json was not written by clusterup"},
+		{w.owned(), bytes.ReplaceAll(pin, []byte(first), []byte(second)), "pin.json was not written by clusterup"},
 		{w.signed(t), []byte("{"), "pin.json is damaged"},
 		{w.signed(t), pin, "pin.json is older than the current release"},
 	} {

@@ -45,6 +45,12 @@ func (s *Session) Plan(ctx context.Context, only string) ([]converge.Planned, er
 	if wrong := s.checkFile(planned, err); wrong != nil {
 		return nil, wrong
 	}
+	if err := s.checkBucketConflicts(ctx, planned); err != nil {
+		return nil, err
+	}
+	if !slices.ContainsFunc(planned, converge.Planned.Pending) { // there will be no question
+		s.flushObserved(ctx)
+	}
 	staging := slices.IndexFunc(planned, func(p converge.Planned) bool { return p.Step.Name == stage })
 	if staging < 0 {
 		return planned, err
@@ -149,6 +155,7 @@ func (s *Session) Apply(ctx context.Context, planned []converge.Planned, observe
 	if err := s.saveSigningKey(ctx); err != nil {
 		return nil, err
 	}
+	s.flushObserved(ctx)
 	s.rememberFile(planned)
 	digest := ""
 	if want, err := s.rendered(ctx); err == nil {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"clusterup.dev/clusterup/internal/addon"
@@ -53,6 +54,8 @@ type storage struct {
 	config *store.Config            // of s3
 	store  localcluster.StoreAccess // of the S3 server on this machine, if that is the store
 	lease  *store.Lease             // the run lock; nil in a session that only reads
+
+	unsaved sync.Map // *apply.Observed by add-on: what planning has observed, until the plan is accepted
 }
 
 // tokenSource has the tokens of the environment and its add-ons.
@@ -130,6 +133,11 @@ func (a *App) openLocked(ctx context.Context, m mode) (*Session, error) {
 	if s.s3 == nil {
 		return s, s.prepare() // there is nothing to remove but what is on this machine
 	}
+	if m == changing && !s.hasStoredKey() { // a refused first run leaves no lock
+		if err := s.checkKeys(ctx); err != nil {
+			return nil, err
+		}
+	}
 	lease, err := store.Acquire(ctx, s.s3, store.LockOptions{
 		Operation: a.options.Operation, Wait: a.options.LockTimeout,
 		Waiting: func(held *store.LockedError) {
@@ -157,9 +165,12 @@ func (a *App) openLocked(ctx context.Context, m mode) (*Session, error) {
 
 // begun prepares a session that has just taken the run lock.
 func (s *Session) begun(ctx context.Context) error {
+	if err := s.checkServer(ctx); err != nil {
+		return err
+	}
 	err := s.verifyBucket(ctx) // again, because the last holder of the lock may have replaced the key
 	if err == nil && s.mode == changing {
-		err = s.signBucket(ctx)
+		err = s.prepareSigningKey(ctx)
 	}
 	if err != nil {
 		return err

@@ -59,41 +59,41 @@ func (s *Session) useSigningKey(key secret.SigningKey) {
 	s.bucket = s.s3.Signed(func(name string, data []byte) []string { return s.signingKey.Sign(name, data) })
 }
 
-// signBucket signs the objects of an environment that has no signing key yet, or whose key was replaced. It needs the run lock.
-// A new environment gets its key when the first plan is applied.
-func (s *Session) signBucket(ctx context.Context) error {
-	key := s.signingKey
-	if key.IsZero() {
-		if _, err := s.currentOperator(); err != nil {
-			return err
-		}
-		key, s.isNewKey = secret.NewSigningKey(secret.SigningKey{Operators: s.publicKeys()}), true
-	} else if !key.IsIncomplete() {
+// hasStoredKey reports whether the bucket has a signing key that this run can use.
+func (s signing) hasStoredKey() bool { return !s.signingKey.IsZero() && !s.isNewKey }
+
+// prepareSigningKey generates the key of a new environment, which is stored when the first plan is applied. It
+// needs the run lock, and writes nothing to the bucket.
+func (s *Session) prepareSigningKey(ctx context.Context) error {
+	if !s.signingKey.IsZero() {
 		return s.pinSigningKey()
 	}
-	count, err := s.rewrite(ctx, "", key, nil)
-	if err != nil {
-		return fmt.Errorf("signing the objects in the bucket: %w", err)
-	}
-	key.Replaced = !s.isNewKey
-	s.useSigningKey(key)
-	if count == 0 {
-		return nil
-	}
-	s.isNewKey = true
-	return s.saveSigningKey(ctx)
-}
-
-// saveSigningKey stores the signing key, unless the bucket has it.
-func (s *Session) saveSigningKey(ctx context.Context) error {
-	if !s.isNewKey {
-		return nil
-	}
-	if err := s.storeSigningKey(ctx, s.signingKey); err != nil {
+	if _, err := s.currentOperator(); err != nil {
 		return err
 	}
-	s.isNewKey = false
+	if _, _, err := s.s3.Get(ctx, releaseKey().FirstKey()); err == nil {
+		return hint.With(fmt.Errorf("%s has tokens of this environment, but lacks %s", s.s3, secret.SigningKeyObject),
+			"restore that object, or delete the environment with `clusterup destroy %s --purge`", s.Name())
+	} else if !errors.Is(err, store.ErrNotFound) {
+		return err
+	}
+	s.isNewKey = true
+	s.useSigningKey(secret.NewSigningKey(secret.SigningKey{Operators: s.publicKeys()}))
 	return nil
+}
+
+// saveSigningKey stores the key of a new environment, or completes an interrupted replacement of the key.
+func (s *Session) saveSigningKey(ctx context.Context) error {
+	key := s.signingKey
+	if key.IsIncomplete() {
+		if err := s.rewrite(ctx, "", key, nil); err != nil {
+			return fmt.Errorf("signing the objects in the bucket: %w", err)
+		}
+		key.Replaced = true
+	} else if !s.isNewKey {
+		return nil
+	}
+	return s.storeSigningKey(ctx, key)
 }
 
 // storeSigningKey replaces the signing key in the bucket, encrypted to today's operators. The lock file has both fingerprints
@@ -113,7 +113,7 @@ func (s *Session) storeSigningKey(ctx context.Context, key secret.SigningKey) er
 	if err != nil {
 		return fmt.Errorf("storing the signing key: %w", err)
 	}
-	s.signingKey = key
+	s.signingKey, s.isNewKey = key, false
 	return s.pinSigningKey()
 }
 
@@ -127,14 +127,21 @@ func (s *Session) pinSigningKey() error {
 
 const largeObject = 8 << 20
 
-// rewrite reads all objects below a prefix and writes them again, signed with a key. change, if given, returns the new content.
-// It returns the number of objects.
-func (s *Session) rewrite(ctx context.Context, prefix string, key secret.SigningKey, change func(key string, data []byte) ([]byte, error)) (int, error) {
+// rewrite reads the environment's objects below a prefix and writes them again, signed with a key. change, if given,
+// returns the new content.
+func (s *Session) rewrite(
+	ctx context.Context, prefix string, key secret.SigningKey, change func(key string, data []byte) ([]byte, error),
+) error {
 	entries, err := s.s3.List(ctx, prefix)
-	if err != nil {
-		return 0, err
+	if err == nil {
+		entries, err = store.OwnedGroups(ctx, s.bucket, entries, func(key string) string { return key })
 	}
-	entries = slices.DeleteFunc(entries, func(e store.Entry) bool { return !own(e.Key) || e.Key == secret.SigningKeyObject })
+	if err != nil {
+		return err
+	}
+	entries = slices.DeleteFunc(entries, func(e store.Entry) bool {
+		return e.Key == store.LockKey || e.Key == secret.SigningKeyObject
+	})
 	to := s.s3.Signed(key.Sign)
 	one := func(ctx context.Context, _ int, e store.Entry) error {
 		data, version, err := s.bucket.Get(ctx, e.Key)
@@ -152,14 +159,14 @@ func (s *Session) rewrite(ctx context.Context, prefix string, key secret.Signing
 	}
 	isLarge := func(e store.Entry) bool { return e.Size > largeObject }
 	if err := store.ForEach(ctx, slices.DeleteFunc(slices.Clone(entries), isLarge), one); err != nil {
-		return 0, err
+		return err
 	}
 	for i, e := range entries {
 		if isLarge(e) { // one at a time, to limit the memory
 			if err := one(ctx, i, e); err != nil {
-				return 0, err
+				return err
 			}
 		}
 	}
-	return len(entries), nil
+	return nil
 }

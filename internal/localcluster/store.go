@@ -295,6 +295,15 @@ func StopStore(ctx context.Context, c Config) error {
 	return fmt.Errorf("the S3 server of environment %s does not end", c.Environment)
 }
 
+// StoreFolder returns the folder with the S3 server's data and settings, or "" for an invalid Config.
+func StoreFolder(c Config) string {
+	c, err := c.complete()
+	if err != nil {
+		return ""
+	}
+	return c.store()
+}
+
 // PurgeStore stops the S3 server and deletes its data.
 func PurgeStore(ctx context.Context, c Config) error {
 	c, err := c.complete()

@@ -117,6 +117,9 @@ func (l *Library) contents(ctx context.Context) (contents, error) {
 		c.releases[i].Missing = slices.DeleteFunc(c.releases[i].keys(), func(key string) bool { _, exists := c.objects[key]; return exists })
 		return ctx.Err()
 	})
+	c.releases = slices.DeleteFunc(c.releases, func(r Listed) bool {
+		return errors.Is(r.Damage, store.ErrForeign) && r.First == 0 && !slices.Contains(used, r.Digest)
+	})
 	slices.SortStableFunc(c.releases, func(a, b Listed) int { return int(b.First - a.First) })
 	return c, err
 }
@@ -169,11 +172,12 @@ func (l *Library) attempts(ctx context.Context) ([]attempted, error) {
 	}
 	err = store.ForEach(ctx, all, func(ctx context.Context, i int, a attempted) (err error) {
 		all[i].storedAttempt, err = l.attempt(ctx, a.key)
-		if errors.Is(err, store.ErrNotFound) { // deleted since it was listed
+		if errors.Is(err, store.ErrNotFound) || errors.Is(err, store.ErrForeign) { // deleted since, or no attempt
 			err = nil
 		}
 		return err
 	})
+	all = slices.DeleteFunc(all, func(a attempted) bool { return a.Release == "" })
 	slices.SortFunc(all, func(a, b attempted) int { return int(a.seq - b.seq) })
 	return all, err
 }
@@ -233,11 +237,19 @@ func (l *Library) Garbage(ctx context.Context, keep int) (Garbage, error) {
 	for _, key := range slices.Sorted(maps.Keys(c.objects)) {
 		if !needed[key] {
 			g.Objects = append(g.Objects, key)
-			g.Bytes += c.objects[key].Size
 		}
+	}
+	if g.Objects, err = store.Owned(ctx, l.Bucket, g.Objects); err != nil {
+		return Garbage{}, err
+	}
+	for _, key := range g.Objects {
+		g.Bytes += c.objects[key].Size
 	}
 	for _, digest := range slices.Sorted(maps.Keys(ready)) {
 		g.marks = append(g.marks, readyKey(digest))
+	}
+	if g.marks, err = store.Owned(ctx, l.Bucket, g.marks); err != nil {
+		return Garbage{}, err
 	}
 	for _, a := range c.attempts {
 		if a.seq <= c.current.Attempt && !first[a.seq] {

@@ -19,6 +19,9 @@ import (
 
 const currentKey = "current.json"
 
+// FixedKeys returns the keys of this package that are the same in every environment.
+func FixedKeys() []string { return []string{currentKey, pinKey} }
+
 // Pointer names the current release. The zero Pointer: none was ever promoted.
 type Pointer struct {
 	Digest   string // empty after a destroy
@@ -123,8 +126,10 @@ type storedAttempt struct {
 
 func attemptSeq(key string) (int64, bool) {
 	seq, err := strconv.ParseInt(strings.TrimSuffix(strings.TrimPrefix(key, attemptsPrefix), ".json"), 10, 64)
-	return seq, err == nil
+	return seq, err == nil && key == attemptKey(seq)
 }
+
+func attemptKey(seq int64) string { return fmt.Sprintf("%s%08d.json", attemptsPrefix, seq) }
 
 func (l *Library) attempt(ctx context.Context, key string) (a storedAttempt, err error) {
 	data, err := l.get(ctx, key)
@@ -151,8 +156,11 @@ func (l *Library) Attempt(ctx context.Context, digest string) error {
 		if err != nil || since.Knows(digest) {
 			return err
 		}
-		key := fmt.Sprintf("%s%08d.json", attemptsPrefix, since.Attempt+1)
-		if _, err = l.Bucket.PutNew(ctx, key, data); err == nil {
+		seq := since.Attempt + 1
+		for slices.Contains(since.foreign, seq) {
+			seq++
+		}
+		if _, err = l.Bucket.PutNew(ctx, attemptKey(seq), data); err == nil {
 			return nil
 		}
 		if !errors.Is(err, store.ErrExists) {
@@ -171,6 +179,7 @@ type Inventory struct {
 
 	digests []string // of these releases without duplicates, the current one first
 	entries []Entry  // of these releases, in the same order
+	foreign []int64  // numbers of attempts whose keys have foreign objects
 	origins map[Ref]Origin
 	current map[string]Entry // the add-ons of the current release
 	largest map[string]int   // the most objects that any of the releases has of each add-on
@@ -243,6 +252,10 @@ func (l *Library) applied(ctx context.Context) (Inventory, error) {
 			continue
 		}
 		one, err := l.attempt(ctx, entry.Key)
+		if errors.Is(err, store.ErrForeign) {
+			i.foreign = append(i.foreign, seq)
+			continue
+		}
 		if err != nil {
 			return Inventory{}, err
 		}

@@ -150,7 +150,15 @@ func firstLine(text string) string {
 	return first
 }
 
-var runKeyForm = regexp.MustCompile(`^runs/(\d{8}T\d{6}\.\d{3}Z-[a-z0-9]+)/\d{6}\.json$`)
+var runKeyForm = regexp.MustCompile(`^runs/(\d{8}T\d{6}\.\d{3}Z-[a-z0-9]+)/00000[123]\.json$`)
+
+// runOf returns the ID of the run that a key would belong to, or "".
+func runOf(key string) string {
+	if m := runKeyForm.FindStringSubmatch(key); m != nil {
+		return m[1]
+	}
+	return ""
+}
 
 // records are the keys of one run.
 type records struct {
@@ -161,17 +169,17 @@ type records struct {
 // listRuns returns the newest first.
 func listRuns(ctx context.Context, b store.Bucket) ([]records, error) {
 	entries, err := b.List(ctx, runsPrefix)
+	if err == nil {
+		entries, err = store.OwnedGroups(ctx, b, entries, runOf)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("listing the runs: %w", err)
 	}
 	var runs []records
 	for _, e := range entries { // sorted
-		m := runKeyForm.FindStringSubmatch(e.Key)
-		if m == nil {
-			continue
-		}
-		if last := len(runs) - 1; last < 0 || runs[last].id != m[1] {
-			runs = append(runs, records{id: m[1]})
+		id := runOf(e.Key)
+		if last := len(runs) - 1; last < 0 || runs[last].id != id {
+			runs = append(runs, records{id: id})
 		}
 		last := &runs[len(runs)-1]
 		last.keys = append(last.keys, e.Key)

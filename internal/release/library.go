@@ -206,7 +206,7 @@ func (l *Library) get(ctx context.Context, key string) ([]byte, error) {
 	if errors.Is(err, store.ErrNotFound) {
 		return nil, hint.With(&DamagedError{Key: key, What: "is missing", Err: err}, "nothing was applied; run create again, which stages what is missing")
 	}
-	if errors.Is(err, store.ErrForged) {
+	if errors.Is(err, store.ErrForged) && !errors.Is(err, store.ErrForeign) {
 		return nil, damaged(key, "was not written by clusterup")
 	}
 	return data, err
@@ -227,7 +227,7 @@ func (l *Library) Restore(ctx context.Context, r *Release) ([]string, error) {
 		if err == nil && l.matches(b, data) {
 			continue
 		}
-		if err == nil || errors.Is(err, store.ErrForged) {
+		if err == nil || errors.Is(err, store.ErrForged) && !errors.Is(err, store.ErrForeign) {
 			data, err = l.encode(b)
 		}
 		if err == nil {

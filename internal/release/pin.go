@@ -41,7 +41,7 @@ func (l *Library) Pinned(ctx context.Context) (Pin, error) {
 	switch {
 	case errors.Is(err, store.ErrNotFound):
 		return Pin{}, nil
-	case errors.Is(err, store.ErrForged):
+	case errors.Is(err, store.ErrForged) && !errors.Is(err, store.ErrForeign):
 		return Pin{}, invalidPin("was not written by clusterup")
 	case err != nil:
 		return Pin{}, fmt.Errorf("reading which release is pinned: %w", err)
@@ -81,7 +81,8 @@ func (l *Library) Pin(ctx context.Context, pin Pin) error {
 		return fmt.Errorf("pinning release %s: %w", pin.Release, err)
 	}
 	_, version, err := l.Bucket.Get(ctx, pinKey)
-	if err == nil || errors.Is(err, store.ErrNotFound) || errors.Is(err, store.ErrForged) {
+	isDamaged := errors.Is(err, store.ErrForged) && !errors.Is(err, store.ErrForeign)
+	if err == nil || errors.Is(err, store.ErrNotFound) || isDamaged {
 		err = l.replace(ctx, pinKey, data, version)
 	}
 	if err != nil {

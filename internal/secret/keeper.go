@@ -3,6 +3,7 @@
 package secret
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -40,11 +41,15 @@ func keyOf(id string, generation int) string {
 	return fmt.Sprintf("%s%s/%06d.age", prefix, id, generation)
 }
 
+// FirstKey returns the key of the token's first generation in the bucket.
+func (s Spec) FirstKey() string { return keyOf(s.ID(), 1) }
+
 // generations are those of one token in the bucket.
 type generations struct {
 	newest  int   // 0 when there is none
 	older   []int // those before it that are not retired, the newest first
 	retired int   // the newest retired one
+	foreign error // set if another writer has stored the mark of retired
 }
 
 // list returns the generations of every token by its ID, with one request, and one for each
@@ -77,12 +82,24 @@ func (k *Keeper) list(ctx context.Context) (map[string]generations, error) {
 		}
 		all[m[1]] = g
 	}
-	err = store.ForEach(ctx, marks, func(ctx context.Context, _ int, key string) error {
+	foreign := make([]error, len(marks))
+	err = store.ForEach(ctx, marks, func(ctx context.Context, i int, key string) error {
 		_, _, err := k.Bucket.Get(ctx, key)
+		if errors.Is(err, store.ErrForeign) { // an error only for runs that use this token
+			foreign[i], err = err, nil
+		}
 		return err
 	})
+	for i, key := range marks {
+		if id := keyPattern.FindStringSubmatch(key)[1]; foreign[i] != nil {
+			all[id] = generations{newest: max(1, all[id].newest), foreign: foreign[i]}
+			delete(retired, id)
+		}
+	}
 	if err == nil && k.Check != nil {
-		err = k.Check(newest, retired)
+		if err = k.Check(newest, retired); err != nil {
+			err = cmp.Or(append(foreign, err)...)
+		}
 	}
 	return all, err
 }
@@ -271,6 +288,9 @@ func (k *Keeper) readAll(ctx context.Context, specs []Spec, all map[string]gener
 // readTrusted reads the newest generation, and the certificates of the older generations
 // of a CA that are still trusted.
 func (k *Keeper) readTrusted(ctx context.Context, s Spec, all generations) (token, error) {
+	if all.foreign != nil {
+		return token{}, all.foreign
+	}
 	t, err := k.read(ctx, s, all.newest)
 	if err != nil {
 		return token{}, err
@@ -304,6 +324,9 @@ func (k *Keeper) Older(ctx context.Context, s Spec) ([]Generation, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := all[s.ID()].foreign; err != nil {
+		return nil, err
+	}
 	numbers := all[s.ID()].older
 	older := make([]Generation, len(numbers))
 	return older, store.ForEach(ctx, numbers, func(ctx context.Context, i, number int) error {
@@ -318,6 +341,9 @@ func (k *Keeper) Older(ctx context.Context, s Spec) ([]Generation, error) {
 func (k *Keeper) Retire(ctx context.Context, id string) error {
 	all, err := k.list(ctx)
 	if err != nil {
+		return err
+	}
+	if err := all[id].foreign; err != nil {
 		return err
 	}
 	for _, number := range all[id].older {

@@ -17,7 +17,7 @@ import (
 
 // SigningKeyObject has the signing key, encrypted to the operators. It is the only object without a signature: the lock file
 // has the key's fingerprint.
-const SigningKeyObject = "signing-key.age"
+const SigningKeyObject = store.SigningKeyObject
 
 // SigningKey signs all objects of an environment's bucket. Only operators can decrypt it, and write to the bucket with it.
 type SigningKey struct {

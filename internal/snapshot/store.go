@@ -161,9 +161,12 @@ type Entry struct {
 	Verified bool `json:"verified"`
 }
 
-// List lists all snapshots, the newest first, with one request.
+// List lists the environment's snapshots, the newest first, with about one request for each.
 func (s *Store) List(ctx context.Context) ([]Entry, error) {
 	objects, err := s.Bucket.List(ctx, s.Prefix)
+	if err == nil {
+		objects, err = store.OwnedGroups(ctx, s.Bucket, objects, s.nameOf)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("listing the snapshots of %s: %w", s.Service, err)
 	}
@@ -180,6 +183,15 @@ func (s *Store) List(ctx context.Context) ([]Entry, error) {
 	}
 	slices.Reverse(entries) // names begin with the time
 	return entries, nil
+}
+
+// nameOf returns the name of the snapshot that a key would belong to, or "".
+func (s *Store) nameOf(key string) string {
+	name, _, _ := strings.Cut(strings.TrimPrefix(key, s.Prefix), ".")
+	if _, _, ok := parseName(name); !ok {
+		return ""
+	}
+	return name
 }
 
 // parseName parses "20261128T160501Z-1234-manual".

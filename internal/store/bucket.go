@@ -24,11 +24,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusterup.dev/clusterup/internal/hint"
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/middleware"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"golang.org/x/sync/errgroup"
 )
 
@@ -55,7 +53,7 @@ var (
 
 // Bucket stores objects. Keys are paths without a leading slash.
 type Bucket interface {
-	// Get returns ErrNotFound when there is no such key.
+	// Get returns ErrNotFound when there is no such key, and ErrForeign for another owner's object.
 	Get(ctx context.Context, key string) ([]byte, Version, error)
 	// PutNew writes a key that must not exist yet, and returns ErrExists when it
 	// does, whatever its content is.
@@ -63,11 +61,11 @@ type Bucket interface {
 	// PutIf replaces the version that the caller has read, and returns ErrChanged
 	// when there is another one now, or none.
 	PutIf(ctx context.Context, key string, data []byte, was Version) (Version, error)
-	// Put overwrites without a condition. It is only for what can be observed again.
+	// Put creates an object or overwrites its own. It is only for what can be observed again.
 	Put(ctx context.Context, key string, data []byte) error
-	// List returns every key that begins with prefix, sorted.
+	// List returns every key that begins with prefix, sorted, including those of foreign objects.
 	List(ctx context.Context, prefix string) ([]Entry, error)
-	// Delete removes a key. If it doesn't exist, that is a success.
+	// Delete removes a key. If it doesn't exist, that is a success. A foreign object stays.
 	Delete(ctx context.Context, key string) error
 }
 
@@ -146,6 +144,9 @@ func (b *S3) Get(ctx context.Context, key string) ([]byte, Version, error) {
 		var data []byte
 		data, broken = io.ReadAll(out.Body)
 		broken = errors.Join(broken, out.Body.Close())
+		if broken == nil && !b.isReadable(key, data, out.Metadata) {
+			return nil, "", b.foreign(key, out.Metadata)
+		}
 		if broken == nil {
 			return data, Version(aws.ToString(out.ETag)), b.verify(key, data, out.Metadata)
 		}
@@ -157,7 +158,16 @@ func (b *S3) Get(ctx context.Context, key string) ([]byte, Version, error) {
 }
 
 func (b *S3) PutNew(ctx context.Context, key string, data []byte) (Version, error) {
-	return b.put(ctx, key, data, &s3.PutObjectInput{IfNoneMatch: aws.String("*")}, ErrExists)
+	for range tries { // another run may delete the object between the two requests
+		version, err := b.put(ctx, key, data, &s3.PutObjectInput{IfNoneMatch: aws.String("*")}, ErrExists)
+		if !errors.Is(err, ErrExists) {
+			return version, err
+		}
+		if _, headErr := b.head(ctx, key, nil); status(headErr) != http.StatusNotFound {
+			return "", err
+		}
+	}
+	return "", fail("write", key, unsuitable("it refuses If-None-Match for a key that doesn't exist"))
 }
 
 func (b *S3) PutIf(ctx context.Context, key string, data []byte, was Version) (Version, error) {
@@ -168,7 +178,16 @@ func (b *S3) PutIf(ctx context.Context, key string, data []byte, was Version) (V
 }
 
 func (b *S3) Put(ctx context.Context, key string, data []byte) error {
-	_, err := b.put(ctx, key, data, &s3.PutObjectInput{}, nil)
+	if b.owner == nil {
+		_, err := b.put(ctx, key, data, &s3.PutObjectInput{}, nil)
+		return err
+	}
+	version, err := b.inspect(ctx, current(key))
+	if errors.Is(err, ErrNotFound) {
+		_, err = b.PutNew(ctx, key, data)
+	} else if err == nil {
+		_, err = b.PutIf(ctx, key, data, version)
+	}
 	return err
 }
 
@@ -176,12 +195,14 @@ func (b *S3) put(ctx context.Context, key string, data []byte, in *s3.PutObjectI
 	if err := checkKey(key); err != nil {
 		return "", err
 	}
-	in.Bucket, in.Key, in.Body, in.Metadata = &b.bucket, b.key(key), bytes.NewReader(data), b.signature(key, data)
+	in.Bucket, in.Key, in.Body, in.Metadata = &b.bucket, b.key(key), bytes.NewReader(data), b.metadata(key, data)
 	sent := new(atomic.Int32)
 	out, err := b.client.PutObject(context.WithValue(ctx, attemptsKey{}, sent), in)
 	switch {
 	case err == nil:
 		return Version(aws.ToString(out.ETag)), nil
+	case refusal != nil && isNotImplemented(err):
+		return "", fail("write", key, unsuitable("it doesn't implement writes with If-None-Match or If-Match"))
 	case refusal == nil || status(err) != http.StatusPreconditionFailed && !errors.Is(b.explain(err), ErrNotFound): // a deleted key has no version
 		return "", fail("write", key, b.explain(err))
 	case sent.Load() == 1: // so this request did not write what is there
@@ -197,6 +218,19 @@ func (b *S3) put(ctx context.Context, key string, data []byte, in *s3.PutObjectI
 }
 
 func (b *S3) Delete(ctx context.Context, key string) error {
+	if b.owner != nil {
+		_, err := b.inspect(ctx, current(key))
+		if errors.Is(err, ErrNotFound) || errors.Is(err, ErrForeign) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return b.deleteCurrent(ctx, key)
+}
+
+func (b *S3) deleteCurrent(ctx context.Context, key string) error {
 	if err := checkKey(key); err != nil {
 		return err
 	}
@@ -213,7 +247,7 @@ func (b *S3) Age(ctx context.Context, key string) (time.Duration, Version, error
 	if err := checkKey(key); err != nil {
 		return 0, "", err
 	}
-	out, err := b.client.HeadObject(ctx, &s3.HeadObjectInput{Bucket: &b.bucket, Key: b.key(key)})
+	out, err := b.head(ctx, key, nil)
 	if err != nil {
 		return 0, "", fail("read the age of", key, b.explain(err))
 	}
@@ -244,43 +278,4 @@ func (b *S3) List(ctx context.Context, prefix string) ([]Entry, error) {
 	}
 	slices.SortFunc(entries, func(x, y Entry) int { return strings.Compare(x.Key, y.Key) })
 	return entries, nil
-}
-
-// DeletePrefix deletes everything below the store's prefix for which keep, if given, returns
-// false, with old versions and delete markers. It refuses a store without a prefix, which is
-// the whole bucket.
-func (b *S3) DeletePrefix(ctx context.Context, keep func(key string) bool) error {
-	if b.prefix == "" {
-		return hint.With(fmt.Errorf("empty %s: the store has no prefix of its own", b),
-			"set spec.store.prefix, or empty the bucket yourself")
-	}
-	var ids []types.ObjectIdentifier
-	add := func(key, version *string) {
-		if keep == nil || !keep(strings.TrimPrefix(aws.ToString(key), b.prefix)) {
-			ids = append(ids, types.ObjectIdentifier{Key: key, VersionId: version})
-		}
-	}
-	pages := s3.NewListObjectVersionsPaginator(b.client, &s3.ListObjectVersionsInput{Bucket: &b.bucket, Prefix: &b.prefix})
-	for pages.HasMorePages() {
-		page, err := pages.NextPage(ctx)
-		if err != nil {
-			return fmt.Errorf("empty %s: %w", b, b.explain(err))
-		}
-		for _, v := range page.Versions {
-			add(v.Key, v.VersionId)
-		}
-		for _, m := range page.DeleteMarkers {
-			add(m.Key, m.VersionId)
-		}
-	}
-	for batch := range slices.Chunk(ids, 1000) { // the most that one request may name
-		out, err := b.client.DeleteObjects(ctx, &s3.DeleteObjectsInput{Bucket: &b.bucket, Delete: &types.Delete{Objects: batch, Quiet: aws.Bool(true)}})
-		if err != nil {
-			return fmt.Errorf("empty %s: %w", b, b.explain(err))
-		}
-		for _, e := range out.Errors {
-			return fmt.Errorf("empty %s: %s: %s: %s", b, aws.ToString(e.Key), aws.ToString(e.Code), aws.ToString(e.Message))
-		}
-	}
-	return nil
 }

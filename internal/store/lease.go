@@ -24,6 +24,7 @@ type Lease struct {
 	store LockStore
 	ttl   time.Duration
 	since time.Time
+	isNew bool // the lease has created lock.json
 
 	ctx    context.Context //nolint:containedctx // of the holder's work, returned by Context
 	cancel context.CancelCauseFunc
@@ -199,4 +200,13 @@ func (l *Lease) Release(ctx context.Context) error {
 	}
 	_ = l.lose("it was released")
 	return nil
+}
+
+// end ends the lease without a write, for a caller that deletes the lock.
+func (l *Lease) end() {
+	l.mu.Lock() // a renewal in flight finishes first, or it could write the lock after the deletion
+	_ = l.lose("it was deleted")
+	l.mu.Unlock()
+	l.stop()
+	<-l.done
 }

@@ -211,6 +211,7 @@ func take(ctx context.Context, b LockStore, o LockOptions, w *watch) (*Lease, er
 		return nil, err
 	}
 	var s LockInfo
+	refused := map[Version]int{}
 	for range tries {
 		var version Version
 		s, version, err = readLock(ctx, b)
@@ -235,6 +236,7 @@ func take(ctx context.Context, b LockStore, o LockOptions, w *watch) (*Lease, er
 		}
 		l := &Lease{store: b, record: r, ttl: o.TTL, since: time.Now(), clock: o.clock, renewed: o.clock()}
 		if version == "" {
+			l.isNew = true
 			l.version, err = b.PutNew(ctx, LockKey, data)
 		} else {
 			l.version, err = b.PutIf(ctx, LockKey, data, version)
@@ -244,6 +246,9 @@ func take(ctx context.Context, b LockStore, o LockOptions, w *watch) (*Lease, er
 		}
 		if !errors.Is(err, ErrExists) && !errors.Is(err, ErrChanged) {
 			return nil, err
+		}
+		if refused[version]++; version != "" && refused[version] == tries { // no other run has written it
+			return nil, unsuitable(refusesIfMatch)
 		}
 	}
 	return nil, &LockedError{s}

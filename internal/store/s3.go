@@ -51,6 +51,7 @@ type S3 struct {
 	prefix   string // empty, or ending in a slash
 	endpoint string // for errors
 	sign     Signer // nil: objects have no signatures
+	owner    *Owner // nil: owners are neither recorded nor checked
 }
 
 var _ LockStore = (*S3)(nil)
@@ -71,6 +72,7 @@ func Open(ctx context.Context, c Config) (*S3, error) {
 	b := &S3{bucket: c.Bucket, prefix: prefix, endpoint: cmp.Or(c.Endpoint, "its endpoint")}
 	b.client = s3.NewFromConfig(sdk, func(o *s3.Options) {
 		o.UsePathStyle = c.PathStyle
+		o.DisableLogOutputChecksumValidationSkipped = true
 		o.APIOptions = append(o.APIOptions, countAttempts)
 		if c.Owner != "" {
 			o.APIOptions = append(o.APIOptions, smithyhttp.SetHeaderValue("X-Amz-Expected-Bucket-Owner", c.Owner))
@@ -79,14 +81,19 @@ func Open(ctx context.Context, c Config) (*S3, error) {
 			o.BaseEndpoint = aws.String(c.Endpoint)
 		}
 	})
-	// Every user of the store may list keys below the prefix; HeadBucket needs more.
-	_, err = b.client.ListObjectsV2(ctx, &s3.ListObjectsV2Input{
-		Bucket: &b.bucket, Prefix: &b.prefix, MaxKeys: aws.Int32(1),
-	}, func(o *s3.Options) { o.RetryMaxAttempts = 2 })
-	if err != nil {
-		return b, fmt.Errorf("open the store %s: %w", b, b.explain(err))
+	if err := b.ping(ctx); err != nil {
+		return b, fmt.Errorf("open the store %s: %w", b, err)
 	}
 	return b, nil
+}
+
+// ping checks that the bucket exists and accepts the credentials.
+func (b *S3) ping(ctx context.Context) error {
+	// Every user of the store may list keys below the prefix; HeadBucket needs more.
+	_, err := b.client.ListObjectsV2(ctx, &s3.ListObjectsV2Input{
+		Bucket: &b.bucket, Prefix: &b.prefix, MaxKeys: aws.Int32(1),
+	}, func(o *s3.Options) { o.RetryMaxAttempts = 2 })
+	return b.explain(err)
 }
 
 // String is "s3://bucket/prefix".
@@ -189,6 +196,11 @@ func status(err error) int {
 		return r.HTTPStatusCode()
 	}
 	return 0
+}
+
+func isNotImplemented(err error) bool {
+	var api smithy.APIError
+	return status(err) == http.StatusNotImplemented || errors.As(err, &api) && api.ErrorCode() == "NotImplemented"
 }
 
 // explain returns an SDK error as one clause, with a hint if the reader can fix it.

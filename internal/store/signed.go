@@ -15,18 +15,23 @@ type Signer func(key string, data []byte) []string
 const signatureName = "clusterup-signature" // of user-defined metadata
 
 // Signed returns the same place in which every object has a signature. If Get finds another one or none, its error wraps
-// ErrForged, and it returns the content and the version too.
+// ErrForged, and it returns the content and the version too, unless the object is foreign.
 func (b *S3) Signed(sign Signer) *S3 {
 	signed := *b
 	signed.sign = sign
 	return &signed
 }
 
-func (b *S3) signature(key string, data []byte) map[string]string {
-	if b.sign == nil {
-		return nil
+// metadata returns the signature and the owner of a new object.
+func (b *S3) metadata(key string, data []byte) map[string]string {
+	metadata := map[string]string{}
+	if b.sign != nil {
+		metadata[signatureName] = b.sign(key, data)[0]
 	}
-	return map[string]string{signatureName: b.sign(key, data)[0]}
+	if b.owner != nil {
+		metadata[ownerName] = b.owner.record(key)
+	}
+	return metadata
 }
 
 func (b *S3) verify(key string, data []byte, metadata map[string]string) error {

@@ -6,13 +6,18 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
@@ -109,6 +114,30 @@ func (s *S3Server) Versions(t testing.TB, prefix string) []string {
 	}
 	slices.Sort(lines)
 	return lines
+}
+
+// Proxy returns the endpoint of a server that imitates another kind of S3 server. intercept may change a request,
+// which is then signed again, or return an HTTP status to answer with; 0 forwards the request.
+func (s *S3Server) Proxy(t testing.TB, intercept func(*http.Request) int) string {
+	t.Helper()
+	key := aws.Credentials{AccessKeyID: s.AccessKey, SecretAccessKey: s.SecretKey.RevealString()}
+	signer := v4.NewSigner(func(o *v4.SignerOptions) { o.DisableURIPathEscaping = true })
+	proxy := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		r.Out.URL.Scheme, r.Out.URL.Host = "http", strings.TrimPrefix(s.Endpoint, "http://")
+		digest := r.In.Header.Get("X-Amz-Content-Sha256")
+		if err := signer.SignHTTP(r.In.Context(), key, r.Out, digest, "s3", s.Region, time.Now()); err != nil {
+			t.Error(err)
+		}
+	}}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if status := intercept(r); status != 0 {
+			w.WriteHeader(status)
+			return
+		}
+		proxy.ServeHTTP(w, r)
+	}))
+	t.Cleanup(server.Close)
+	return server.URL
 }
 
 func startS3(t testing.TB, more ...string) *S3Server {

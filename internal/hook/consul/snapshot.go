@@ -326,6 +326,7 @@ func RunSnapshotJob(ctx context.Context, settingsFile string) (shot snapshot.Sna
 	if err != nil {
 		return shot, nil, err
 	}
+	bucket = bucket.OwnedBy(store.Owner{Environment: settings.Environment, Folder: secret.BackupsFolder})
 	signed := bucket.Signed(secret.FolderSigner(secret.BackupsFolder, secret.NewValue(bytes.TrimSpace(key))))
 	snapshots := &snapshot.Store{Service: "Consul", Bucket: signed, Prefix: SnapshotFolder, Environment: settings.Environment}
 	if shot, err = cluster.SaveSnapshot(ctx, snapshots, snapshot.Scheduled, recipients); err != nil {

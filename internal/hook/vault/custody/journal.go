@@ -157,6 +157,23 @@ func (e *Escrow) Read(ctx context.Context) (Journal, error) {
 	if err != nil {
 		return Journal{}, fmt.Errorf("listing the journal of Vault's init: %w", err)
 	}
+	j, err := e.readListed(ctx, entries)
+	if !errors.Is(err, store.ErrForeign) && !errors.Is(err, store.ErrNotFound) {
+		return j, err
+	}
+	// Another program may have a folder whose names look like those of a journal.
+	entries, err = store.OwnedGroups(ctx, e.Bucket, entries, func(key string) string {
+		id, _, _ := strings.Cut(strings.TrimPrefix(key, journalPrefix), "/")
+		return id
+	})
+	if err != nil {
+		return Journal{}, fmt.Errorf("listing the journal of Vault's init: %w", err)
+	}
+	return e.readListed(ctx, entries)
+}
+
+// readListed is Read with a listing of the journals.
+func (e *Escrow) readListed(ctx context.Context, entries []store.Entry) (Journal, error) {
 	inits := journals(entries, journalPrefix)
 	if len(inits) == 0 {
 		return Journal{}, nil
@@ -217,6 +234,10 @@ func journals(entries []store.Entry, prefix string) []Journal {
 		var seq int
 		var state State
 		if _, err := fmt.Sscanf(strings.TrimSuffix(name, ".json"), "%04d-%s", &seq, &state); err != nil {
+			continue
+		}
+		isKnown := slices.Contains([]State{Intent, Stored, Configured, Revoked, Destroyed, Live, Dropped}, state)
+		if !isKnown || name != (Journal{}).recordKey(seq, state) {
 			continue
 		}
 		if last < 0 || all[last].ID != id {
