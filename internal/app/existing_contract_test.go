@@ -35,6 +35,11 @@ func (w *world) each(t *testing.T, test func(t *testing.T, w *world, name string
 				fresh.mustRun(t)
 				fresh.removeManifest(t, "demo", "extra")
 			}
+			s := fresh.hold(t)
+			err := s.saveSigningKey(t.Context()) // as Apply does before any step
+			if s.Close(); err != nil {
+				t.Fatal(err)
+			}
 			for _, before := range steady()[name] {
 				fresh.only(t, before)
 			}

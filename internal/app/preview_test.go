@@ -41,6 +41,9 @@ func bucketWorld(t *testing.T, name string) *world {
 // promoteAlone carries out the steps of a run that need no cluster.
 func (w *world) promoteAlone(t *testing.T, s *Session) {
 	t.Helper()
+	if err := s.saveSigningKey(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 	for _, step := range []converge.Step{s.makeTokens(), s.pinRelease(), s.stage(), s.promote()} {
 		p, err := step.Plan(t.Context())
 		if err == nil {

@@ -97,7 +97,7 @@ func FuzzRecord(f *testing.F) {
 	id := newRunID(time.Date(2026, 7, 3, 12, 0, 0, 0, time.UTC))
 	f.Fuzz(func(t *testing.T, data []byte, seq int) {
 		b := &memory{}
-		b.put(runKey(id, 1+(seq&3)), data)
+		b.put(runKey(id, 1+(seq&3)%endSeq), data)
 		runs, _, err := Runs(t.Context(), b, 0)
 		if err != nil || len(runs) != 1 || runs[0].ID != id {
 			t.Errorf("%+v, %v", runs, err)

@@ -214,3 +214,31 @@ func TestLimitedBuffer(t *testing.T) {
 		t.Errorf("it has %d bytes, %v", b.Len(), err)
 	}
 }
+
+// TestForeignSnapshotsStay proves that they are neither deleted nor counted among those to keep, and that
+// snapshots of a version that recorded no owners are.
+func TestForeignSnapshotsStay(t *testing.T) {
+	t.Parallel()
+	s := testStore(t)
+	raw, _ := s.Bucket.(*store.S3)
+	earlier := raw.Signed(func(string, []byte) []string { return []string{"valid"} })
+	s.Bucket = earlier
+	old, err := s.Save(t.Context(), Scheduled, []secret.Recipient{identity(t).Recipient()}, write(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Bucket = earlier.OwnedBy(store.Owner{Environment: "env"})
+	for year, writer := range map[string]store.Bucket{"2001": raw, "2002": earlier, "2998": s.Bucket, "2999": raw} {
+		for _, end := range []string{metadataEnd, archiveEnd} {
+			if err := writer.Put(t.Context(), s.Prefix+year+"0101T000000Z-1-scheduled"+end, []byte("x")); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	if deleted, err := s.Prune(t.Context(), 1); err != nil || !slices.Equal(deleted, []string{old.Name}) {
+		t.Errorf("deleted %v, %v", deleted, err)
+	}
+	if left, err := raw.List(t.Context(), ""); err != nil || len(left) != 8 {
+		t.Errorf("left %v, %v", left, err)
+	}
+}
