@@ -30,7 +30,7 @@ func (s *Session) Destroy(ctx context.Context, purge bool, observe func(converge
 		return "", hint.With(s.unverified, "name your private key with --identity FILE; if it is lost, delete everything with --purge")
 	}
 	if s.terraform != nil {
-		if err := s.terraform.CheckCluster(ctx); err != nil {
+		if _, err := s.terraform.PlanDestroy(ctx); err != nil {
 			return "", err
 		}
 	}

@@ -191,6 +191,9 @@ func (s *Session) Context() context.Context {
 
 // Close releases the run lock, also after the context has ended.
 func (s *Session) Close() {
+	if s.terraform != nil {
+		s.terraform.RemovePlans()
+	}
 	for _, hooks := range s.hooks {
 		for _, h := range hooks {
 			if h.Close != nil {

@@ -44,11 +44,6 @@ func (s *Session) infrastructure() converge.Step {
 					kubernetes = o.ServerKubernetes
 				}
 			}
-			for i, c := range plan.Changes {
-				if s.local == nil && (c.Action == converge.Delete || c.Action == converge.Replace) {
-					plan.Changes[i].Risk, plan.Changes[i].Loss = converge.Destructive, "the resource and its data"
-				}
-			}
 			p := converge.Plan{Changes: plan.Changes, Notices: s.missingServers(), Do: func(ctx context.Context) error {
 				err := s.terraform.Apply(ctx, plan)
 				if err == nil {
@@ -59,16 +54,32 @@ func (s *Session) infrastructure() converge.Step {
 			if !p.Empty() { // later, Consul's steps warn of servers that share a node
 				p.Notices = slices.Concat(s.twoNodes(), s.removedAPIs(ctx, kubernetes), p.Notices)
 			}
+			if slices.ContainsFunc(p.Changes, converge.Change.IsDestructive) && s.local == nil {
+				p.Notices = append(p.Notices, replaceableNotice)
+			}
+			if err == nil && s.isEKS() && !p.Empty() {
+				var key string
+				if key, err = s.sealKey.ARN(ctx); key == "" {
+					p.After = awsAccount // this plan has a placeholder for the key
+				}
+			}
 			return p, err
 		},
 		Destroy: func(ctx context.Context) error {
 			if s.terraform == nil {
 				return nil // without a store, there is no state
 			}
-			return s.terraform.Destroy(ctx)
+			plan, err := s.terraform.PlanDestroy(ctx)
+			if err != nil {
+				return err
+			}
+			return s.terraform.Destroy(ctx, plan)
 		},
 	}
 }
+
+const replaceableNotice = "resources without data can be listed under spec.cluster.terraform.replaceable, " +
+	"by type or address; then they need no consent"
 
 // eksCluster is the address of the cluster in the module aws.
 const eksCluster = "aws_eks_cluster.this"
@@ -192,7 +203,8 @@ func (s *Session) openTerraform() (*terraform.Terraform, error) {
 	return terraform.New(terraform.Config{
 		Binary: binary, Module: module, Source: source, Provider: local, Cluster: cluster, Vars: vars, LateVars: late,
 		Bucket: s.bucket, CheckSerial: s.lockFile.checkSerial, CheckOutputs: checkOutputs,
-		WorkDir: filepath.Join(cache, "clusterup", "terraform", s.Name()+"-"+hex.EncodeToString(state[:4])),
+		Replaceable: slices.Concat(modules.Replaceable(spec.Module), spec.Replaceable),
+		WorkDir:     filepath.Join(cache, "clusterup", "terraform", s.Name()+"-"+hex.EncodeToString(state[:4])),
 	}), nil
 }
 

@@ -36,6 +36,11 @@ func TestBadFilesAreRefusedInOneLineWithAHint(t *testing.T) {
 			"    terraform:", "    kubeconfig: {path: a, context: b}\n    terraform:",
 			"8:5: spec.cluster has both terraform and kubeconfig", "terraform creates a cluster, kubeconfig names an existing one: keep one of them",
 		},
+		"a replaceable module": {
+			"module: aws", "module: aws\n      replaceable: [a, a.b, 'module.m[0].a.b[\"c\"]', module.m]",
+			`10:53: "module.m" is neither the type nor the address of a resource`,
+			"write aws_instance, aws_instance.web or module.nodes.aws_instance.web[0]",
+		},
 		"no module":     {"module: aws", "module:", "9:14: spec.cluster.terraform.module is missing", label},
 		"a module name": {"module: aws", "module: Aws", `9:15: spec.cluster.terraform.module is "Aws"`, label},
 

@@ -79,6 +79,8 @@ type Terraform struct {
 	Version string `yaml:"version,omitempty"`
 	// The variables of the module. They must not be secrets, because Terraform stores them in its state.
 	Variables map[string]any `yaml:"variables,omitempty"`
+	// Resources that Terraform may delete or replace without --allow-prune: types, or addresses as the plan shows them.
+	Replaceable []string `yaml:"replaceable,omitempty"`
 }
 
 // Kubeconfig names a cluster in a kubeconfig file.

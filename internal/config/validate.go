@@ -73,6 +73,9 @@ func (e *Environment) checkCluster() error {
 		return hint.With(e.Errorf(path, "spec.cluster has both terraform and kubeconfig"),
 			"terraform creates a cluster, kubeconfig names an existing one: keep one of them")
 	case c.Terraform != nil:
+		if err := e.checkReplaceable(); err != nil {
+			return err
+		}
 		if c.Terraform.IsBuiltIn() {
 			return e.checkName(c.Terraform.Module, append(path, "terraform", "module")...)
 		}
@@ -82,6 +85,23 @@ func (e *Environment) checkCluster() error {
 	case c.Kubeconfig.Context == "":
 		return hint.With(e.Errorf(append(path, "kubeconfig", "context"), "spec.cluster.kubeconfig.context is missing"),
 			"kubectl config get-contexts lists them; the current one is never used, so that a run cannot hit another cluster")
+	}
+	return nil
+}
+
+// resourcePattern matches the type or the address of a Terraform resource. Its group is the type in an address.
+var resourcePattern = func() *regexp.Regexp {
+	const name, index = `[\pL_][\pL\pN_-]*`, `(?:\[(?:\d+|"(?:[^"\\]|\\.)*")\])?`
+	return regexp.MustCompile(`^(?:` + name + `|(?:module\.` + name + index + `\.)*(` + name + `)\.` + name + index + `)$`)
+}()
+
+func (e *Environment) checkReplaceable() error {
+	for i, entry := range e.Spec.Cluster.Terraform.Replaceable {
+		if match := resourcePattern.FindStringSubmatch(entry); match == nil || match[1] == "module" {
+			path := []any{"spec", "cluster", "terraform", "replaceable", i}
+			return hint.With(e.Errorf(path, "%q is neither the type nor the address of a resource", entry),
+				"write aws_instance, aws_instance.web or module.nodes.aws_instance.web[0]")
+		}
 	}
 	return nil
 }

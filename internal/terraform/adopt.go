@@ -61,8 +61,8 @@ func (t *Terraform) adopt(ctx context.Context, killed bool, locking *tfexec.Lock
 	})
 }
 
-// CheckCluster returns an error if the cluster runs and the state lacks it, because Destroy would succeed and leave it.
-func (t *Terraform) CheckCluster(ctx context.Context) error {
+// checkCluster returns an error if the cluster runs and the state lacks it, because Destroy would succeed and leave it.
+func (t *Terraform) checkCluster(ctx context.Context) error {
 	if t.config.Cluster == "" {
 		return nil
 	}

@@ -14,6 +14,7 @@ import (
 
 	"clusterup.dev/clusterup/internal/converge"
 	"clusterup.dev/clusterup/internal/terraform"
+	modules "clusterup.dev/clusterup/terraform"
 	"clusterup.dev/clusterup/test/awsworld"
 )
 
@@ -62,6 +63,7 @@ func TestInterruptedOnAWS(t *testing.T) {
 				},
 			})
 			c.Module, c.Cluster = os.DirFS("../../terraform/aws"), "aws_eks_cluster.this"
+			c.Vars["zones"] = []string{"us-east-1a", "us-east-1b", "us-east-1c"}
 			count := func(kind string) int { return len(awsworld.Open(file).Resources[kind]) }
 			hold := awsworld.Open(file).Hold
 			if err := os.WriteFile(hold, nil, 0o600); err != nil {
@@ -106,12 +108,31 @@ func TestInterruptedOnAWS(t *testing.T) {
 			if err := tf.Apply(t.Context(), planned); err != nil || count("aws_vpc") != 1 || count("aws_eks_cluster") != 1 {
 				t.Fatalf("%d networks, %d clusters: %v", count("aws_vpc"), count("aws_eks_cluster"), err)
 			}
-			if err := tf.Destroy(t.Context()); err != nil {
+			checkEditsOnAWS(t, c)
+			if err := destroy(t.Context(), tf); err != nil {
 				t.Fatal(err)
 			}
 			if left := slices.Collect(maps.Keys(awsworld.Open(file).Resources)); len(left) > 0 {
 				t.Errorf("destroy left %v", left)
 			}
 		})
+	}
+}
+
+// checkEditsOnAWS proves that another administrator needs no consent, and another order of zones does.
+func checkEditsOnAWS(t *testing.T, c terraform.Config) {
+	t.Helper()
+	c.Vars, c.Replaceable = maps.Clone(c.Vars), modules.Replaceable("aws")
+	c.Vars["administrators"] = []string{"arn:aws:iam::123456789012:role/other"}
+	changes := plan(t, terraform.New(c)).Changes
+	if len(changes) != 4 || slices.ContainsFunc(changes, converge.Change.IsDestructive) {
+		t.Errorf("another administrator: %+v", changes)
+	}
+	c.Vars["zones"] = []string{"us-east-1b", "us-east-1a", "us-east-1c"}
+	changes = slices.DeleteFunc(plan(t, terraform.New(c)).Changes, func(c converge.Change) bool {
+		return !strings.HasPrefix(c.Subject.Name, "aws_subnet.") || !c.IsDestructive()
+	})
+	if len(changes) != 4 {
+		t.Errorf("another order of zones has these destructive changes of subnets: %+v", changes)
 	}
 }

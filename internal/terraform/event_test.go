@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"github.com/google/go-cmp/cmp"
+	tfjson "github.com/hashicorp/terraform-json"
 
 	"clusterup.dev/clusterup/internal/converge"
 	"clusterup.dev/clusterup/internal/hint"
@@ -37,28 +38,35 @@ func TestEventsSayWhatIsBeingDone(t *testing.T) {
 	}
 }
 
-const plannedChange = `{"change":{"resource":{"addr":"%s"},"action":"%s","reason":"%s"},"type":"planned_change"}` + "\n"
+const plannedImport = `{"change":{"resource":{"addr":"a"},"importing":{"id":"1"}},"type":"planned_change"}` + "\n"
 
-func TestPlannedChanges(t *testing.T) {
+func TestPlannedImports(t *testing.T) {
 	s := newEvents(t.Context())
-	stream := fmt.Sprintf(plannedChange, "b", "replace", "replace_by_triggers") +
-		"Acquiring state lock. This may take a few moments...\n" +
-		fmt.Sprintf(plannedChange, "a", "create", "") +
-		fmt.Sprintf(plannedChange, "c", "noop", "") +
-		fmt.Sprintf(plannedChange, "d", "read", "") +
-		`{"outputs":{"o":{"action":"noop"},"p":{"action":"create"}},"type":"outputs"}` + "\n"
+	stream := "Acquiring state lock. This may take a few moments...\n" + plannedImport
 	for _, b := range []byte(stream) { // however the stream is cut
 		if _, err := s.Write([]byte{b}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	want := []converge.Change{
-		{Subject: converge.Ref{Name: "a"}, Action: converge.Create},
-		{Subject: converge.Ref{Name: "b"}, Action: converge.Replace, Note: "replace by triggers"},
-		{Subject: converge.Ref{Kind: "output", Name: "p"}, Action: converge.Update},
-	}
-	if diff := cmp.Diff(want, s.planned()); diff != "" {
+	if diff := cmp.Diff(map[string]string{"a": "1"}, s.imports); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestDeletionProtection(t *testing.T) {
+	for before, isProtected := range map[string]bool{
+		`{"deletion_protection":true}`: true, `{"deletion_protection":"ACTIVE"}`: true,
+		`{"enable_deletion_protection":true}`: true,
+		`{"deletion_protection":false}`:       false, `{"deletion_protection":[]}`: false, `null`: false,
+	} {
+		text := `{"format_version":"1.2","resource_changes":[{"change":{"actions":["delete"],"before":` + before + `}}]}`
+		var plan tfjson.Plan
+		if err := plan.UnmarshalJSON([]byte(text)); err != nil {
+			t.Fatal(err)
+		}
+		if err := checkProtection(&plan); (hint.Of(err) != "") != isProtected {
+			t.Errorf("%s: %v", before, err)
+		}
 	}
 }
 
@@ -139,7 +147,7 @@ func TestInterruptIsNamed(t *testing.T) {
 // Whatever comes, nothing panics, progress is one printable line, and a command
 // line is never part of it.
 func FuzzEvents(f *testing.F) {
-	f.Add([]byte(fmt.Sprintf(plannedChange, "a", "create", "")))
+	f.Add([]byte(plannedImport))
 	f.Add([]byte(`{"hook":{"resource":{"addr":"a"},"output":"Executing: [\"x\"]"},"type":"provision_progress"}` + "\n"))
 	f.Add([]byte(`{"type":"diagnostic","diagnostic":{"severity":"error","summary":"local-exec provisioner error","detail":"Error running command 'x': exit status 3. Output: "}}` + "\n"))
 	f.Add([]byte("{\n}\n\x00"))
@@ -158,11 +166,6 @@ func FuzzEvents(f *testing.F) {
 		_, _ = s.Write(data[half:])
 		if err := s.failure(t.Context(), "apply", errors.New("exit status 1")); strings.ContainsAny(err.Error(), "\n\r\x1b") {
 			t.Errorf("error %q", err)
-		}
-		for _, c := range s.planned() {
-			if c.Action == "" {
-				t.Errorf("change without an action: %+v", c)
-			}
 		}
 	})
 }

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -24,16 +23,14 @@ type event struct {
 	Type       string
 	Diagnostic *diagnostic
 	Change     *struct {
-		Resource       resource
-		Action, Reason string
-		Importing      *struct{ ID string }
+		Resource  resource
+		Importing *struct{ ID string }
 	}
 	Hook *struct {
 		Resource       resource
 		Action, Output string
 		Elapsed        float64 `json:"elapsed_seconds"`
 	}
-	Outputs map[string]struct{ Action string }
 }
 
 type resource struct{ Addr string }
@@ -79,11 +76,6 @@ func (e event) provisionerOutput() string {
 	return line
 }
 
-var actions = map[string]converge.Action{
-	"create": converge.Create, "update": converge.Update, "delete": converge.Delete, "replace": converge.Replace,
-	"move": converge.Update, "import": converge.Update, "remove": converge.Update, "forget": converge.Update,
-}
-
 // oneLine replaces line breaks and control characters, which could disturb a terminal.
 func oneLine(s string) string {
 	s = strings.Map(func(r rune) rune {
@@ -102,7 +94,6 @@ type events struct {
 
 	mu          sync.Mutex
 	line        []byte
-	changes     []converge.Change
 	imports     map[string]string // IDs by address
 	diagnostics []diagnostic
 	output      map[string][]string // of provisioners, by resource
@@ -131,18 +122,8 @@ func (s *events) add(e event) {
 	if e.Diagnostic != nil {
 		s.diagnostics = append(s.diagnostics, *e.Diagnostic)
 	}
-	if e.Type == "planned_change" && e.Change != nil {
-		if e.Change.Importing != nil {
-			s.imports[e.Change.Resource.Addr] = e.Change.Importing.ID
-		}
-		if action, ok := actions[e.Change.Action]; ok {
-			s.changes = append(s.changes, converge.Change{Subject: converge.Ref{Name: e.Change.Resource.Addr}, Action: action, Note: strings.ReplaceAll(e.Change.Reason, "_", " ")})
-		}
-	}
-	for name, o := range e.Outputs {
-		if o.Action != "" && o.Action != "noop" {
-			s.changes = append(s.changes, converge.Change{Subject: converge.Ref{Kind: "output", Name: name}, Action: converge.Update})
-		}
+	if e.Type == "planned_change" && e.Change != nil && e.Change.Importing != nil {
+		s.imports[e.Change.Resource.Addr] = e.Change.Importing.ID
 	}
 	if line := e.provisionerOutput(); line != "" {
 		s.output[e.Hook.Resource.Addr] = append(s.output[e.Hook.Resource.Addr], line)
@@ -150,14 +131,6 @@ func (s *events) add(e event) {
 	if text := e.progress(); text != "" {
 		s.report(text)
 	}
-}
-
-// planned returns the changes sorted by their subjects.
-func (s *events) planned() []converge.Change {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	slices.SortFunc(s.changes, func(a, b converge.Change) int { return strings.Compare(a.Subject.String(), b.Subject.String()) })
-	return s.changes
 }
 
 type diagnostic struct {
@@ -262,6 +235,9 @@ func (s *events) describe(d diagnostic) (text, help string) {
 	case strings.HasPrefix(summary, "Unsupported Terraform Core version"), strings.HasPrefix(summary, "Unsupported OpenTofu Core version"):
 		text, _, _ = strings.Cut(oneLine(d.Detail), ". ")
 		return text, tooOldHint
+	case strings.HasSuffix(summary, "cannot be destroyed"):
+		text, _, _ = strings.Cut(oneLine(d.Detail), ". ")
+		return summary + ": " + text, "to delete the resource, remove its prevent_destroy from the module"
 	case summary == undeclaredVariable:
 		return fmt.Sprintf("the module has no variable %q", variable), variablesHint
 	case summary == "No value for required variable":

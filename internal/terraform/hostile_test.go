@@ -42,7 +42,7 @@ func TestForgedStateIsRefused(t *testing.T) {
 		if err := attack(); err != nil {
 			t.Fatal(err)
 		}
-		if err := tf.Destroy(t.Context()); err == nil || hint.Of(err) == "" ||
+		if err := destroy(t.Context(), tf); err == nil || hint.Of(err) == "" ||
 			!errors.Is(err, store.ErrForged) && !strings.Contains(err.Error(), "is old or missing") {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -308,7 +308,14 @@ func TestAnInterruptedApplyGoesOn(t *testing.T) {
 			t.Errorf("what was finished is made again: %+v", c)
 		}
 	}
+	if got := fmt.Sprint(risks(t, rest)); got != "[second replace]" {
+		t.Errorf("what was interrupted needs no consent: %s", got)
+	}
 	apply(t, tf)
+	byHand(t, tf, "taint", "terraform_data.second")
+	if got := fmt.Sprint(risks(t, plan(t, tf))); got != "[second replace destructive]" {
+		t.Errorf("what was in use since then needs consent: %s", got)
+	}
 }
 
 // When the bucket goes away during an apply, Terraform leaves the state beside

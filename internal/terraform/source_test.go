@@ -73,7 +73,7 @@ output "password" {
 		t.Errorf("an unknown variable: %v", err)
 	}
 	delete(c.Vars, "nodez")
-	if err := tf.Destroy(t.Context()); err != nil {
+	if err := destroy(t.Context(), tf); err != nil {
 		t.Fatal(err)
 	}
 }

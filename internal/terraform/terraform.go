@@ -15,7 +15,9 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -23,6 +25,7 @@ import (
 	"clusterup.dev/clusterup/internal/files"
 	"clusterup.dev/clusterup/internal/store"
 	"github.com/hashicorp/terraform-exec/tfexec"
+	tfjson "github.com/hashicorp/terraform-json"
 )
 
 type Config struct {
@@ -35,6 +38,9 @@ type Config struct {
 	Bucket   store.Bucket   // of the state
 	Vars     map[string]any // written to WorkDir, so never secrets
 	Patience time.Duration  // between an interrupt and a kill; a minute if zero
+	// Replaceable are types and addresses of resources whose deletion or replacement is an ordinary change. An address
+	// without an index means all instances. In a module of the user's own, "module.cluster." may be left out.
+	Replaceable []string
 	// LateVars, if given, returns more variables. They can change during a run.
 	LateVars func(ctx context.Context) (map[string]any, error) `json:"-"`
 	// CheckSerial, if given, returns an error if the state had a higher serial before.
@@ -47,6 +53,7 @@ type Config struct {
 type Terraform struct {
 	config  Config
 	outputs atomic.Pointer[map[string]Output] // of the current state; nil if they weren't read since it changed
+	plans   sync.Map                          // its keys are the files of the plans that were made
 }
 
 // New runs and writes nothing.
@@ -77,8 +84,21 @@ const (
 )
 
 // Plan compares the module with its state and the infrastructure. It takes no lock. If another run changes the state, Apply
-// refuses the plan.
-func (t *Terraform) Plan(ctx context.Context) (p Plan, err error) {
+// refuses the plan. Deletions and replacements are destructive, except those of replaceable resources and of resources
+// whose creation was interrupted.
+func (t *Terraform) Plan(ctx context.Context) (Plan, error) { return t.plan(ctx, false) }
+
+// PlanDestroy plans the deletion of everything in the state, which may be missing. It returns an error for a resource
+// with prevent_destroy or deletion protection, and for a cluster that the state lacks. Its changes are deletions, and
+// updates for resources that only leave the state.
+func (t *Terraform) PlanDestroy(ctx context.Context) (Plan, error) {
+	if err := t.checkCluster(ctx); err != nil {
+		return Plan{}, err
+	}
+	return t.plan(ctx, true)
+}
+
+func (t *Terraform) plan(ctx context.Context, destroy bool) (p Plan, err error) {
 	if err := t.prepare(ctx); err != nil {
 		return p, err
 	}
@@ -100,18 +120,51 @@ func (t *Terraform) Plan(ctx context.Context) (p Plan, err error) {
 	defer func() { _ = os.Remove(vars) }()
 	changed := false
 	err = t.run(ctx, "plan", nil, func(ctx context.Context, tf *tfexec.Terraform, events *events) (err error) {
-		changed, err = tf.PlanJSON(ctx, events, tfexec.Out(f.Name()), tfexec.Lock(false), tfexec.VarFile(vars), events.provider)
-		p.Changes = events.planned()
+		changed, err = tf.PlanJSON(ctx, events, tfexec.Out(f.Name()), tfexec.Destroy(destroy),
+			tfexec.Lock(false), tfexec.VarFile(vars), events.provider)
+		if destroy {
+			return err
+		}
 		return errors.Join(err, events.checkVariables())
 	})
 	if err != nil || !changed {
 		return Plan{}, err
 	}
-	if len(p.Changes) == 0 { // no event names the change
+	if p.Changes, err = t.readChanges(ctx, f.Name(), destroy); err != nil {
+		return Plan{}, err
+	}
+	if len(p.Changes) == 0 && !destroy { // neither a resource nor an output changes
 		p.Changes = []converge.Change{{Subject: converge.Ref{Name: "Terraform state"}, Action: converge.Update}}
 	}
 	p.File = f.Name()
+	t.plans.Store(p.File, nil)
 	return p, nil
+}
+
+// readChanges reads the file of a plan, so that the changes are those that Terraform would apply.
+func (t *Terraform) readChanges(ctx context.Context, file string, destroy bool) ([]converge.Change, error) {
+	var plan *tfjson.Plan
+	err := t.run(ctx, "show", nil, func(ctx context.Context, tf *tfexec.Terraform, events *events) (err error) {
+		plan, err = tf.ShowPlanFile(ctx, file, events.provider)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	exempt := exemptions{replaceable: t.config.Replaceable, isWrapped: t.config.Source != nil}
+	if destroy {
+		plan.OutputChanges, err = nil, checkProtection(plan)
+	} else if slices.ContainsFunc(plan.ResourceChanges, isTainted) {
+		exempt.interrupted, err = t.readInterrupted(ctx)
+	}
+	return listChanges(plan, exempt), err
+}
+
+// RemovePlans deletes the files of plans that weren't applied. They contain the state, with its sensitive values.
+func (t *Terraform) RemovePlans() {
+	for file := range t.plans.Range {
+		_ = os.Remove(fmt.Sprint(file)) // otherwise removeOldFiles does
+	}
 }
 
 // variables are those of our root module.
@@ -165,20 +218,15 @@ func (t *Terraform) Apply(ctx context.Context, p Plan) error {
 	err := t.change(ctx, "apply", func(ctx context.Context, tf *tfexec.Terraform, events *events) error {
 		return tf.ApplyJSON(ctx, events, tfexec.DirOrPlan(p.File), events.provider)
 	})
+	if err != nil && ctx.Err() != nil {
+		_ = t.recordInterruption(ctx, p) // without the record, the next run asks for consent
+	}
 	return errors.Join(err, os.Remove(p.File))
 }
 
-// Destroy destroys everything in the state, which may be missing, and deletes WorkDir. The caller holds the run lock.
-func (t *Terraform) Destroy(ctx context.Context) error {
-	err := t.change(ctx, "destroy", func(ctx context.Context, tf *tfexec.Terraform, events *events) error {
-		vars, err := t.writeVars(ctx)
-		if err != nil {
-			return err
-		}
-		defer func() { _ = os.Remove(vars) }()
-		return tf.DestroyJSON(ctx, events, tfexec.VarFile(vars), events.provider)
-	})
-	if err != nil {
+// Destroy applies a plan of PlanDestroy, with the errors of Apply, and deletes WorkDir.
+func (t *Terraform) Destroy(ctx context.Context, p Plan) error {
+	if err := t.Apply(ctx, p); err != nil {
 		return err
 	}
 	return os.RemoveAll(t.config.WorkDir)

@@ -96,6 +96,14 @@ func apply(t *testing.T, tf *terraform.Terraform) {
 	}
 }
 
+func destroy(ctx context.Context, tf *terraform.Terraform) error {
+	p, err := tf.PlanDestroy(ctx)
+	if err != nil {
+		return err
+	}
+	return tf.Destroy(ctx, p)
+}
+
 // listen collects progress.
 func listen(ctx context.Context) (context.Context, func() string) {
 	var mu sync.Mutex
@@ -135,7 +143,7 @@ func TestPlanApplyOutputsDestroy(t *testing.T) {
 	if _, err := tf.Outputs(t.Context()); !errors.Is(err, converge.ErrNotYet) {
 		t.Errorf("outputs before the first apply: %v", err)
 	}
-	if err := tf.Destroy(t.Context()); err != nil {
+	if err := destroy(t.Context(), tf); err != nil {
 		t.Errorf("destroy of nothing: %v", err)
 	}
 	first := plan(t, tf)
@@ -144,7 +152,7 @@ func TestPlanApplyOutputsDestroy(t *testing.T) {
 		{Subject: converge.Ref{Name: "terraform_data.first"}, Action: converge.Create},
 		{Subject: converge.Ref{Name: "terraform_data.second"}, Action: converge.Create},
 	}
-	if diff := cmp.Diff(want, first.Changes); diff != "" {
+	if diff := cmp.Diff(want, first.Changes, cmpopts.IgnoreFields(converge.Change{}, "Precondition")); diff != "" {
 		t.Error(diff)
 	}
 	ctx, said := listen(t.Context())
@@ -173,13 +181,13 @@ func TestPlanApplyOutputsDestroy(t *testing.T) {
 	want = []converge.Change{
 		{Subject: converge.Ref{Kind: "output", Name: "generation"}, Action: converge.Update},
 		{Subject: converge.Ref{Name: "terraform_data.first"}, Action: converge.Update},
-		{Subject: converge.Ref{Name: "terraform_data.second"}, Action: converge.Replace},
+		{Subject: converge.Ref{Name: "terraform_data.second"}, Action: converge.Replace, Risk: converge.Destructive},
 	}
-	if diff := cmp.Diff(want, next.Changes, cmpopts.IgnoreFields(converge.Change{}, "Note")); diff != "" {
+	if diff := cmp.Diff(want, next.Changes, cmpopts.IgnoreFields(converge.Change{}, "Note", "Loss", "Precondition")); diff != "" {
 		t.Error(diff)
 	}
 	ctx, said = listen(t.Context())
-	if err := tf.Destroy(ctx); err != nil {
+	if err := destroy(ctx, tf); err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(said(), "terraform_data.first: destroyed generation 1") {
