@@ -89,9 +89,6 @@ func (s *Session) apply(name string) converge.Step {
 			}
 			return s.withoutSamples(ctx, name, converge.Plan{Changes: plan.Changes(), Do: func(ctx context.Context) error { return s.applyObjects(ctx, name, plan) }})
 		},
-		Destroy: func(ctx context.Context) error {
-			return s.removeObjects(ctx, func(addon string) bool { return addon == name })
-		},
 	}
 }
 

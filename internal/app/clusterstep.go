@@ -90,12 +90,16 @@ func (s *Session) binding() converge.Step {
 			}
 			return converge.Plan{}, err
 		},
-		Destroy: func(ctx context.Context) error {
-			if err := s.awaitVolumes(ctx); err != nil {
-				return err
+		PlanDestroy: func(ctx context.Context) (converge.Plan, error) {
+			plan := converge.Plan{Do: func(ctx context.Context) error {
+				s.lockFile.now.Cluster = ""
+				return s.bucket.Delete(ctx, bindingKey)
+			}}
+			since, err := readBindingTime(ctx, s.bucket)
+			if !since.IsZero() {
+				plan.Changes = []converge.Change{{Subject: converge.Ref{Name: "binding to the cluster"}, Action: converge.Delete}}
 			}
-			s.lockFile.now.Cluster = ""
-			return s.bucket.Delete(ctx, bindingKey)
+			return plan, err
 		},
 	}
 }

@@ -11,46 +11,174 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
-
 	"clusterup.dev/clusterup/internal/converge"
+	"clusterup.dev/clusterup/internal/deploy"
 	"clusterup.dev/clusterup/internal/hint"
 	"clusterup.dev/clusterup/internal/kube"
-	"clusterup.dev/clusterup/internal/kube/apply"
 	"clusterup.dev/clusterup/internal/localcluster"
-	"clusterup.dev/clusterup/internal/release"
+	"clusterup.dev/clusterup/internal/status"
 	"clusterup.dev/clusterup/internal/store"
 )
 
-// Destroy removes the environment, the last step first, and returns a sentence about what is
-// left. Tokens, releases and key shares stay in the bucket unless purge is set.
-func (s *Session) Destroy(ctx context.Context, purge bool, observe func(converge.Event)) (string, error) {
+// Destruction is the plan to destroy an environment.
+type Destruction struct {
+	// Planned is everything that Apply does, in its order.
+	Planned []converge.Planned
+
+	session  *Session
+	purge    bool
+	steps    []converge.Planned // the part of Planned that the runner applies
+	teardown *deploy.Teardown   // nil if no objects are deleted one by one
+	cluster  *kube.Cluster      // in which objects can remain; nil if there is none
+	purging  *store.Purge       // nil without a purge, or without a store
+	isGone   bool               // the cluster of a trial doesn't answer, or is another one
+}
+
+// PlanDestroy plans the removal of the environment, and returns an error if any part would be refused. It changes
+// nothing. Tokens, releases and key shares stay in the bucket unless purge is set.
+func (s *Session) PlanDestroy(ctx context.Context, purge bool) (_ *Destruction, err error) {
 	if s.unverified != nil && !purge {
-		return "", hint.With(s.unverified, "name your private key with --identity FILE; if it is lost, delete everything with --purge")
+		return nil, hint.With(s.unverified,
+			"name your private key with --identity FILE; if it is lost, delete everything with --purge")
 	}
-	if s.terraform != nil {
-		if _, err := s.terraform.PlanDestroy(ctx); err != nil {
-			return "", err
+	d := &Destruction{session: s, purge: purge}
+	if d.isGone, err = s.trialClusterGone(ctx, purge); err != nil {
+		return nil, err
+	}
+	if s.s3 == nil && s.local == nil {
+		if err := s.checkStoreLost(ctx); err != nil {
+			return nil, err
 		}
 	}
-	var purging *store.Purge
+	if d.steps, err = converge.PlanDestroy(ctx, d.listSteps()); err != nil {
+		return nil, err
+	}
+	if d.teardown != nil {
+		if err := d.teardown.CheckEdits(ctx, converge.Changes(d.steps)); err != nil {
+			return nil, err
+		}
+	}
 	if purge && s.s3 != nil {
-		var err error
-		if purging, err = s.planPurge(ctx); err != nil {
-			return "", err
+		if d.purging, err = s.planPurge(ctx); err != nil {
+			return nil, err
 		}
 	}
-	end := s.begin(ctx, "", nil)
-	var results []converge.Result
-	gone, err := s.trialClusterGone(ctx, purge)
-	if err == nil && s.s3 == nil && s.local == nil {
-		err = s.checkStoreLost(ctx)
+	last, err := d.planLast(ctx)
+	if err != nil {
+		return nil, err
 	}
-	if err == nil && !gone {
-		results, err = converge.Runner{Observe: observe}.Destroy(ctx, s.steps())
+	d.Planned = append(slices.Clone(d.steps), converge.Planned{Step: converge.Step{Name: "cleanup"}, Plan: last})
+	return d, nil
+}
+
+// listSteps returns the steps of the environment, with the parts of the teardown at their places.
+func (d *Destruction) listSteps() []converge.Step {
+	var steps []converge.Step
+	for _, step := range d.session.steps() {
+		if d.isGone && step.Name != infrastructure {
+			continue
+		}
+		if addon, isApply := strings.CutSuffix(step.Name, "/apply"); isApply {
+			step.PlanDestroy = d.planAddon(addon)
+		}
+		steps = append(steps, step)
+		if step.Name == binding { // so it is planned before the add-ons, and applied after them
+			steps = append(steps, converge.Step{Name: "cluster/objects", PlanDestroy: d.planTeardown})
+		}
 	}
-	if err != nil || !purge { // a purge deletes the history too
+	return append(steps, converge.Step{Name: "release/removed", PlanDestroy: d.planAddon("")})
+}
+
+// planTeardown plans the deletion of all objects, and so of what a cloud created for them. It returns the part for
+// volumes. Nodes on this machine need no teardown, because they are removed as a whole.
+func (d *Destruction) planTeardown(ctx context.Context) (none converge.Plan, err error) {
+	s := d.session
+	if s.local != nil {
+		return none, nil
+	}
+	if d.cluster, err = s.boundCluster(ctx); err != nil {
+		return none, err
+	}
+	if d.cluster == nil {
+		d.cluster, _ = s.cluster(ctx) // if it answers, it may have what an earlier destroy left
+		return none, nil
+	}
+	removal := deploy.Removal{Environment: s.Name(), Library: s.keyless()}
+	if removal.Inventory, err = s.inventory(ctx); err != nil {
+		return none, err
+	}
+	since, err := readBindingTime(ctx, s.bucket)
+	if err != nil {
+		return none, err
+	}
+	var addons []string
+	for _, target := range s.targets() {
+		addons = append(addons, target.name)
+	}
+	if d.teardown, err = deploy.PlanTeardown(ctx, d.cluster, removal, addons, since); err != nil {
+		return none, err
+	}
+	return d.teardown.PlanVolumes(ctx, s.HasOwnCluster())
+}
+
+// readBindingTime returns when the environment was bound to its cluster; the zero time if it isn't bound.
+func readBindingTime(ctx context.Context, bucket store.Bucket) (time.Time, error) {
+	entries, err := bucket.List(ctx, bindingKey)
+	for _, entry := range entries {
+		if entry.Key == bindingKey {
+			return entry.Modified, err
+		}
+	}
+	return time.Time{}, err
+}
+
+func (d *Destruction) planAddon(name string) func(context.Context) (converge.Plan, error) {
+	return func(context.Context) (converge.Plan, error) {
+		if d.teardown == nil {
+			return converge.Plan{}, nil
+		}
+		return d.teardown.Plan(name), nil
+	}
+}
+
+// planLast shows what Apply deletes after the steps, when the run has no history and at last no lock.
+func (d *Destruction) planLast(ctx context.Context) (plan converge.Plan, err error) {
+	s := d.session
+	add := func(kind, name, note, loss string) {
+		plan.Changes = append(plan.Changes, converge.Change{
+			Subject: converge.Ref{Kind: kind, Name: name}, Action: converge.Delete, Note: note,
+			Risk: converge.Destructive, Loss: loss,
+		})
+	}
+	if d.purging != nil {
+		add("data in", s.s3.String(), status.Plural(len(d.purging.Deleted), "object")+" with all versions",
+			"the environment's releases, tokens, key shares and snapshots")
+		if kept := d.purging.Left(); kept != "" {
+			plan.Notices = append(plan.Notices, kept)
+		}
+	}
+	if d.purge && s.isEKS() {
+		exists, err := s.sealKey.Exists(ctx)
+		if err != nil {
+			return plan, err
+		}
+		if exists {
+			add("KMS key", s.SealKey(), "after a waiting period", "no snapshot of Vault can be restored without it")
+		}
+	}
+	if s.local != nil {
+		add("local cluster", s.Name(), "what this machine still has of it", "all its add-ons and volumes")
+	}
+	return plan, nil
+}
+
+// Apply destroys the environment as planned, closes the session, and returns one line about what is left. After an
+// error, another destroy continues.
+func (d *Destruction) Apply(ctx context.Context, observe func(converge.Event)) (string, error) {
+	s := d.session
+	end := s.begin(ctx, "", d.Planned)
+	results, err := converge.Runner{Observe: observe}.Destroy(ctx, d.steps)
+	if err != nil || !d.purge { // a purge deletes the history too
 		end(ctx, results, err)
 	}
 	if err != nil {
@@ -59,41 +187,81 @@ func (s *Session) Destroy(ctx context.Context, purge bool, observe func(converge
 	if err := s.deleteObserved(ctx); err != nil {
 		return "", fmt.Errorf("deleting what was observed of the cluster: %w", err)
 	}
+	left := d.describeInfrastructure(ctx)
 	if err := s.removeShell(); err != nil {
 		return "", fmt.Errorf("removing the kubeconfig of `clusterup env`: %w", err)
 	}
-	left := "tokens, releases and key shares stay in the bucket (--purge deletes them)"
+	stored, err := d.purgeStore(ctx, len(left) == 0)
+	if err != nil {
+		return "", err
+	}
+	switch {
+	case s.local != nil || s.server != nil:
+		err = s.leaveMachine(ctx, d.purge, d.purging)
+	case d.purging != nil:
+		err = d.purging.DeleteLock(s.base, s.lease)
+		s.Close()
+	default:
+		s.Close()
+	}
+	left = slices.DeleteFunc(append(left, stored...), func(clause string) bool { return clause == "" })
+	if d.isGone {
+		return cmp.Or(strings.Join(left, "; "), "nothing is left on this machine") +
+			"; if the cluster still exists, it keeps the add-ons", err
+	}
+	return cmp.Or(strings.Join(left, "; "), "nothing is left"), err
+}
+
+// describeInfrastructure returns clauses about what is left outside the bucket.
+func (d *Destruction) describeInfrastructure(ctx context.Context) (left []string) {
+	var stays []deploy.Stay
+	var retained []kube.Ref
+	if d.teardown != nil {
+		stays, retained = d.teardown.Stays(), d.teardown.Retained()
+	}
+	// A module of the user's own may name a cluster that it didn't create.
+	if d.cluster != nil && (!d.session.HasOwnCluster() || !d.session.isEKS() && d.cluster.Reachable(ctx) == nil) {
+		remains, err := deploy.FindRemains(ctx, d.cluster, d.session.Name(), stays)
+		if err != nil {
+			left = append(left, "what the cluster keeps is unknown: "+err.Error())
+		} else if len(remains) > 0 {
+			left = append(left, "the cluster keeps "+deploy.Describe(remains))
+		}
+	}
+	if len(retained) > 0 {
+		left = append(left, "the data of "+deploy.Describe(retained)+" is retained")
+	}
+	for _, p := range d.steps {
+		for _, c := range p.Plan.Changes {
+			if p.Step.Name == infrastructure && c.Action != converge.Delete {
+				left = append(left, c.Subject.String()+" stays, outside Terraform's state")
+			}
+		}
+	}
+	return left
+}
+
+// purgeStore applies the purge, if there is one, and returns clauses about the bucket and the KMS key. Some may be empty.
+func (d *Destruction) purgeStore(ctx context.Context, isRestGone bool) ([]string, error) {
+	const data = "tokens, releases and key shares stay in the bucket (--purge deletes them)"
+	s := d.session
 	switch {
 	case s.s3 == nil:
-		left = "nothing is left"
-	case purge:
-		if err := applyPurge(ctx, purging, s.lease, s.lockFile); err != nil {
-			return "", err
-		}
-		left = cmp.Or(purging.Left(), "nothing is left")
+		return nil, nil
+	case !d.purge && s.isEKS():
+		return []string{"the KMS key " + s.SealKey() + " stays, and " + data}, nil
+	case !d.purge:
+		return []string{data}, nil
 	}
-	switch {
-	case !s.isEKS():
-	case purge:
-		deletion, err := s.sealKey.ScheduleDeletion(ctx)
-		if err != nil {
-			return "", err
-		}
-		left = strings.TrimSuffix("only the bucket is left, without data of this environment; "+deletion, "; ")
-		left = strings.TrimSuffix(left+"; "+purging.Left(), "; ")
-	default:
-		left = "the KMS key " + s.SealKey() + " stays, and " + left
+	if err := applyPurge(ctx, d.purging, s.lease, s.lockFile); err != nil || !s.isEKS() {
+		return []string{d.purging.Left()}, err
 	}
-	if s.local != nil || s.server != nil {
-		return left, s.leaveMachine(ctx, purge, purging)
+	deletion, err := s.sealKey.ScheduleDeletion(ctx)
+	bucket := "the bucket is left, without data of this environment"
+	if isRestGone {
+		bucket = "only " + bucket
 	}
-	if purging != nil {
-		if err := purging.DeleteLock(s.base, s.lease); err != nil {
-			return "", err
-		}
-	}
-	s.Close()
-	return left, nil
+	return []string{bucket, deletion, d.purging.Left()}, err
 }
 
 // trialClusterGone reports whether only the store on this machine is left to purge, because
@@ -109,7 +277,7 @@ func (s *Session) trialClusterGone(ctx context.Context, purge bool) (bool, error
 	if err == nil || errors.Is(err, store.ErrNotFound) || ctx.Err() != nil {
 		return false, ctx.Err()
 	}
-	s.say("the cluster of this trial is gone, so only its store is deleted: %v", err)
+	s.say("the cluster of this trial is gone, so no object in it is deleted: %v", err)
 	return true, nil
 }
 
@@ -148,32 +316,6 @@ func (s *Session) leaveMachine(ctx context.Context, purge bool, purging *store.P
 	return errors.Join(localcluster.RememberFile(machine, ""), localcluster.StopStore(ctx, machine))
 }
 
-// removeObjects deletes the objects of some add-ons, and so what a cloud created for them. It
-// has nothing to do for nodes on this machine, which are removed as a whole.
-func (s *Session) removeObjects(ctx context.Context, of func(addon string) bool) error {
-	if s.local != nil {
-		return nil
-	}
-	cluster, err := s.boundCluster(ctx)
-	if cluster == nil || err != nil {
-		return err
-	}
-	inventory, err := s.inventory(ctx)
-	if err != nil {
-		return err
-	}
-	theirs := slices.DeleteFunc(slices.Clone(inventory.Refs), func(r release.Ref) bool { return !of(r.Addon) })
-	refs, stays, err := s.alive(ctx, cluster, theirs)
-	if err != nil {
-		return err
-	}
-	for _, line := range stays {
-		s.say("%s", line)
-	}
-	refs = slices.DeleteFunc(refs, func(r kube.Ref) bool { return r.Name == "" })
-	return apply.Delete(ctx, cluster, refs)
-}
-
 // boundCluster returns the environment's cluster, or nil if nothing was ever applied to it. It returns an error if the cluster
 // can't be reached, because volumes and load balancers would stay and cost money.
 func (s *Session) boundCluster(ctx context.Context) (*kube.Cluster, error) {
@@ -190,31 +332,4 @@ func (s *Session) boundCluster(ctx context.Context) (*kube.Cluster, error) {
 	}
 	return nil, hint.With(fmt.Errorf("the cluster has objects of this environment, and can't be reached: %v", err), //nolint:errorlint // it isn't "not yet"
 		"make it reachable, because its volumes and load balancers would stay and cost money; if it is gone for good, delete %s from the bucket", bindingKey)
-}
-
-const volumesTimeout = 5 * time.Minute
-
-// awaitVolumes returns when a cluster that Terraform created has no volumes that a cloud would keep without it.
-func (s *Session) awaitVolumes(ctx context.Context) error {
-	if !s.HasOwnCluster() || s.local != nil {
-		return nil
-	}
-	cluster, err := s.boundCluster(ctx)
-	if cluster == nil || err != nil {
-		return err
-	}
-	err = converge.Until(ctx, "the deletion of volumes", volumesTimeout, func(ctx context.Context) (bool, string, error) {
-		volumes, err := cluster.List(ctx, schema.GroupVersionKind{Version: "v1", Kind: "PersistentVolume"})
-		for _, v := range volumes {
-			if policy, _, _ := unstructured.NestedString(v.Object, "spec", "persistentVolumeReclaimPolicy"); policy == "Delete" {
-				claim, _, _ := unstructured.NestedStringMap(v.Object, "spec", "claimRef")
-				return false, fmt.Sprintf("%s of the claim %s/%s", v.GetName(), claim["namespace"], claim["name"]), nil
-			}
-		}
-		return err == nil, "", err
-	})
-	if err != nil {
-		return hint.With(err, "delete the claim, or set the volume's reclaim policy to Retain to keep it; then run this again")
-	}
-	return nil
 }

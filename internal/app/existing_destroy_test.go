@@ -39,6 +39,27 @@ func namespaces(t *testing.T, client kubernetes.Interface) []string {
 	return names
 }
 
+// Destroy plans and applies as `clusterup destroy --yes` does.
+func (s *Session) Destroy(ctx context.Context, purge bool, observe func(converge.Event)) (string, error) {
+	destruction, err := s.PlanDestroy(ctx, purge)
+	if err != nil {
+		return "", err
+	}
+	return destruction.Apply(ctx, observe)
+}
+
+// planDestroy returns the plan that the question of `clusterup destroy` is about.
+func (w *world) planDestroy(t *testing.T) *Destruction {
+	t.Helper()
+	s := w.hold(t)
+	t.Cleanup(s.Close)
+	destruction, err := s.PlanDestroy(s.Context(), false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return destruction
+}
+
 func (w *world) destroy(t *testing.T, purge bool) string {
 	t.Helper()
 	s := w.hold(t)

@@ -69,6 +69,7 @@ func TestExisting(t *testing.T) {
 		{"lost", lost},
 		{"lockless", lockDeleted},
 		{"destroy", destroy},
+		{"teardown", teardown},
 		{"early", destroyEarly},
 		{"dropped", destroyDropped},
 		{"storeless", destroyWithoutStore},

@@ -57,10 +57,6 @@ func (s *Session) prune() converge.Step {
 			}
 			return plan, nil
 		},
-		// Add-ons that were removed from the environment file and never pruned.
-		Destroy: func(ctx context.Context) error {
-			return s.removeObjects(ctx, func(addon string) bool { return !slices.Contains(s.addonNames(), addon) })
-		},
 	}
 }
 

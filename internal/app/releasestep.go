@@ -79,7 +79,7 @@ func (s *Session) stage() converge.Step {
 			p.Changes[0].Action, p.Changes[0].Note = converge.Update, "attempted again"
 			return p, nil
 		},
-		Destroy: s.forgetRelease,
+		PlanDestroy: s.planNoRelease,
 	}
 }
 
@@ -108,14 +108,17 @@ func (s *Session) stageRelease(ctx context.Context, isDamaged bool) error {
 	return library.Attempt(ctx, want.Digest)
 }
 
-// forgetRelease records that the cluster has no objects of any release.
-func (s *Session) forgetRelease(ctx context.Context) error {
+// planNoRelease plans to record that the cluster has no objects of any release.
+func (s *Session) planNoRelease(ctx context.Context) (converge.Plan, error) {
 	inventory, err := s.inventory(ctx)
 	nothing := inventory.Current.Digest == "" && len(inventory.Refs) == 0
 	if err != nil || nothing || inventory.Settled("") {
-		return err
+		return converge.Plan{}, err
 	}
-	return s.keyless().Promote(ctx, "", inventory, s.lease.Fence())
+	change := converge.Change{Subject: converge.Ref{Name: "current release"}, Action: converge.Update, Note: "none"}
+	return converge.Plan{Changes: []converge.Change{change}, Do: func(ctx context.Context) error {
+		return s.keyless().Promote(ctx, "", inventory, s.lease.Fence())
+	}}, nil
 }
 
 // promote returns the step that makes the release the current one, after it is applied, all

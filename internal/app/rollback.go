@@ -284,7 +284,15 @@ func (s *Session) pinRelease() converge.Step {
 			pin := s.pin
 			return converge.Plan{Changes: []converge.Change{change}, Do: func(ctx context.Context) error { return s.storePin(ctx, pin) }}, nil
 		},
-		Destroy: func(ctx context.Context) error { return s.keyless().Pin(ctx, release.Pin{}) },
+		PlanDestroy: func(ctx context.Context) (converge.Plan, error) {
+			if pin, err := s.keyless().Pinned(ctx); pin.Release == "" && !isDamaged(err) {
+				return converge.Plan{}, err
+			}
+			return converge.Plan{
+				Changes: []converge.Change{{Subject: converge.Ref{Name: "pin"}, Action: converge.Delete}},
+				Do:      func(ctx context.Context) error { return s.keyless().Pin(ctx, release.Pin{}) },
+			}, nil
+		},
 	}
 }
 

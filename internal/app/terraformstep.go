@@ -65,15 +65,13 @@ func (s *Session) infrastructure() converge.Step {
 			}
 			return p, err
 		},
-		Destroy: func(ctx context.Context) error {
+		PlanDestroy: func(ctx context.Context) (converge.Plan, error) {
 			if s.terraform == nil {
-				return nil // without a store, there is no state
+				return converge.Plan{}, nil // without a store, there is no state
 			}
 			plan, err := s.terraform.PlanDestroy(ctx)
-			if err != nil {
-				return err
-			}
-			return s.terraform.Destroy(ctx, plan)
+			do := func(ctx context.Context) error { return s.terraform.Destroy(ctx, plan) }
+			return converge.Plan{Changes: plan.Changes, Do: do}, err
 		},
 	}
 }

@@ -55,6 +55,15 @@ func (k *SealKey) ARN(ctx context.Context) (string, error) {
 	return *found.Arn, nil
 }
 
+// Exists reports whether the environment has a key, in any state. Its errors are those of KMS.
+func (k *SealKey) Exists(ctx context.Context) (bool, error) {
+	found, err := k.find(ctx)
+	if errors.Is(err, errForeign) {
+		return false, nil
+	}
+	return found != nil, err
+}
+
 var errForeign = errors.New("belongs to something else")
 
 func (k *SealKey) find(ctx context.Context) (*types.KeyMetadata, error) {

@@ -191,7 +191,7 @@ func (s Streams) confirmName(ctx context.Context, name, given, question, flag st
 // answers the question without a terminal.
 func (s Streams) ask(ctx context.Context, question, flag string) (string, error) {
 	if !s.isInteractive() {
-		return "", hint.With(errors.New("no terminal to ask on"), "use %s to continue without a question", flag)
+		return "", noTerminal(flag)
 	}
 	defer pauseDeadline(ctx)()
 	fmt.Fprint(s.Err, output.Wrap(s.Err, question))
@@ -200,6 +200,10 @@ func (s Streams) ask(ctx context.Context, question, flag string) (string, error)
 		fmt.Fprintln(s.Err) // the question has no newline yet
 	}
 	return answer, err
+}
+
+func noTerminal(flag string) error {
+	return hint.With(errors.New("no terminal to ask on"), "use %s to continue without a question", flag)
 }
 
 func readLine(ctx context.Context, in io.Reader) (string, error) {

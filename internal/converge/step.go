@@ -32,8 +32,9 @@ type Step struct {
 	// Plan only reads. When a part can't be known before another step has run, it
 	// sets Plan.After or returns an error that wraps ErrNotYet.
 	Plan func(ctx context.Context) (Plan, error)
-	// Destroy removes what the step created; nil if there is nothing to remove.
-	Destroy func(ctx context.Context) error
+	// PlanDestroy only reads, and plans the removal of what the step created; nil if there is never anything to
+	// remove. It returns an error for every refusal that can be known.
+	PlanDestroy func(ctx context.Context) (Plan, error)
 }
 
 // Plan is what a step would do. It is shown first, and then exactly that is applied.
@@ -391,28 +392,4 @@ func planComplete(ctx context.Context, step Step) (plan Plan, err error) {
 		return true, "", nil
 	})
 	return plan, err
-}
-
-// Destroy destroys the steps in reverse order. It stops at the first error: earlier
-// steps may still be needed to try again.
-func (r Runner) Destroy(ctx context.Context, steps []Step) ([]Result, error) {
-	results := make([]Result, 0, len(steps))
-	for _, step := range slices.Backward(steps) {
-		start, result := time.Now(), Result{Step: step.Name, Outcome: Done}
-		r.emit(Event{Step: step.Name, Kind: Started})
-		err := mayStart(ctx)
-		if err == nil && step.Destroy != nil {
-			working := WithProgress(ctx, func(m string) { r.emit(Event{Step: step.Name, Kind: Working, Message: m}) })
-			err = stepError(step.Name, step.Destroy(working))
-		}
-		if err != nil {
-			result.Outcome = Failed
-		}
-		r.end(&result, start, err)
-		results = append(results, result)
-		if err != nil {
-			return results, err
-		}
-	}
-	return results, nil
 }

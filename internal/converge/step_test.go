@@ -30,7 +30,7 @@ type fakeStep struct {
 func (f *fakeStep) after(names ...string) Step {
 	step := Step{Name: f.name, After: names, Plan: f.plan}
 	if f.destroyed != nil {
-		step.Destroy = f.destroy
+		step.PlanDestroy = func(context.Context) (Plan, error) { return Plan{Do: f.destroy}, nil }
 	}
 	return step
 }
@@ -191,7 +191,11 @@ func TestRunnerDestroysBackwardsAndStopsAtTheFirstFailure(t *testing.T) {
 		}
 		items = append(items, s.after())
 	}
-	_, err := Runner{}.Destroy(t.Context(), items)
+	planned, err := PlanDestroy(t.Context(), items)
+	if err != nil || len(order) > 0 {
+		t.Fatalf("planning destroyed %v, %v", order, err)
+	}
+	_, err = Runner{}.Destroy(t.Context(), planned)
 	if err == nil || strings.Join(order, " ") != "c b" {
 		t.Errorf("destroyed %v, %v", order, err)
 	}

@@ -407,8 +407,8 @@ func TestNoStepStartsWithoutTheLockAfterASuspend(t *testing.T) {
 	if ran, err := runStep(t, l, nothing); ran || !errors.Is(err, store.ErrLost) || !strings.Contains(err.Error(), "taken over by ann") {
 		t.Errorf("after: ran %t, %v", ran, err)
 	}
-	step := converge.Step{Name: "step", Destroy: func(context.Context) error { t.Error("it was destroyed"); return nil }}
-	if _, err := (converge.Runner{}).Destroy(l.Context(), []converge.Step{step}); !errors.Is(err, store.ErrLost) {
+	plan := converge.Plan{Do: func(context.Context) error { t.Error("it was destroyed"); return nil }}
+	if _, err := (converge.Runner{}).Destroy(l.Context(), []converge.Planned{{Plan: plan}}); !errors.Is(err, store.ErrLost) {
 		t.Errorf("destroy: %v", err)
 	}
 }

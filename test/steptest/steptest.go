@@ -31,10 +31,8 @@ func Run(t *testing.T, open func() converge.Step) {
 		t.Fatalf("applying an empty plan left something to do: %+v", p.Changes)
 	}
 	for range 2 {
-		if step := open(); step.Destroy != nil {
-			if err := step.Destroy(ctx); err != nil {
-				t.Fatalf("destroy: %v", err)
-			}
+		if err := open().Destroy(ctx); err != nil {
+			t.Fatalf("destroy: %v", err)
 		}
 	}
 }

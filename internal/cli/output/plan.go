@@ -44,6 +44,19 @@ func Plan(w io.Writer, t Terminal, planned []converge.Planned) { printPlan(w, t,
 // KnownPlan is Plan without the steps of which nothing is known yet.
 func KnownPlan(w io.Writer, t Terminal, planned []converge.Planned) { printPlan(w, t, planned, false) }
 
+// DestroyPlan is Plan for a destroy. Its consent covers all changes, so the destructive ones don't stand apart.
+func DestroyPlan(w io.Writer, t Terminal, planned []converge.Planned) {
+	planned = slices.Clone(planned)
+	for i := range planned {
+		changes := slices.Clone(planned[i].Plan.Changes)
+		for j := range changes {
+			changes[j].Risk = converge.Ordinary
+		}
+		planned[i].Plan.Changes = changes
+	}
+	Plan(w, t, planned)
+}
+
 func printPlan(w io.Writer, t Terminal, planned []converge.Planned, withUnknown bool) {
 	for _, p := range planned {
 		after := ""

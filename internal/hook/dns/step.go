@@ -16,7 +16,18 @@ import (
 // Step writes the block into the Corefile. It doesn't wait until CoreDNS has loaded it: that
 // takes up to two minutes, and no other step depends on it.
 func (d *DNS) Step() converge.Step {
-	return converge.Step{Name: d.Addon + "/dns", Plan: d.plan, Destroy: d.destroy}
+	return converge.Step{Name: d.Addon + "/dns", Plan: d.plan, PlanDestroy: d.planDestroy}
+}
+
+func (d *DNS) planDestroy(ctx context.Context) (converge.Plan, error) {
+	planned, err := d.edit(ctx, false)
+	if errors.Is(err, converge.ErrNotYet) { // there is no cluster
+		return converge.Plan{}, nil
+	}
+	if err != nil || len(planned.changes) == 0 {
+		return converge.Plan{}, err
+	}
+	return converge.Plan{Changes: planned.changes, Do: d.destroy}, nil
 }
 
 func (d *DNS) plan(ctx context.Context) (converge.Plan, error) {

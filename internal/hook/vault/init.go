@@ -161,19 +161,23 @@ func (s initStep) apply(ctx context.Context, planned initWork) error {
 	return err
 }
 
-// Destroy records that the environment is destroyed, so that another Vault may be
-// initialised. The shares stay, because the storage may still exist. After an interrupted purge it
-// does nothing.
-func (s initStep) Destroy(ctx context.Context) error {
+// PlanDestroy plans to record that the environment is destroyed, so that another Vault may be initialised. The shares
+// stay, because the storage may still exist. After an interrupted purge the plan is empty.
+func (s initStep) PlanDestroy(ctx context.Context) (converge.Plan, error) {
 	escrow, journal, err := s.v.journal(ctx)
 	if errors.Is(err, store.ErrNotFound) {
-		return nil
+		return converge.Plan{}, nil
 	}
 	if err != nil || !journal.Exists() || journal.State == custody.Destroyed {
-		return err
+		return converge.Plan{}, err
 	}
-	_, err = escrow.Record(ctx, journal, custody.Destroyed)
-	return err
+	change := converge.Change{
+		Subject: converge.Ref{Name: "journal of Vault"}, Action: converge.Update, Note: "another Vault may be initialised",
+	}
+	return converge.Plan{Changes: []converge.Change{change}, Do: func(ctx context.Context) error {
+		_, err := escrow.Record(ctx, journal, custody.Destroyed)
+		return err
+	}}, nil
 }
 
 // first waits for vault-0, the one replica that is ever sent an init: Vault refuses a second

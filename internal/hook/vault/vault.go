@@ -82,7 +82,7 @@ func (v *Vault) Steps() []converge.Step {
 	pods := []string{hook.Workloads, "vault/pods", InitStep}
 	return []converge.Step{
 		hook.ReplaceStopped("vault/pods", v.cfg.Cluster, v.cfg.Timeout),
-		{Name: InitStep, After: []string{"vault/pods"}, Plan: initStep{v}.Plan, Destroy: initStep{v}.Destroy},
+		{Name: InitStep, After: []string{"vault/pods"}, Plan: initStep{v}.Plan, PlanDestroy: initStep{v}.PlanDestroy},
 		{Name: UnsealStep, After: []string{InitStep}, Follows: pods, Plan: unsealStep{v}.Plan},
 		{Name: "vault/rollout", After: []string{UnsealStep}, Follows: pods, Plan: rolloutStep{v}.Plan},
 		{Name: ConfigureStep, After: []string{"vault/rollout"}, Plan: configureStep{v}.Plan},
