@@ -117,7 +117,8 @@ func (f *lockFile) checkTokens(newest, retired map[string]int) error {
 		}
 	}
 	for _, id := range sortedKeys(f.now.Retired) {
-		if retired[id] < f.now.Retired[id] {
+		isUsed := f.now.Tokens[id] != "" // earlier versions also recorded foreign objects with the name of a mark
+		if isUsed && retired[id] < f.now.Retired[id] {
 			return hint.With(fmt.Errorf("tokens/%s in the bucket lacks the mark that generation %d is retired, which %s names", id, f.now.Retired[id], f.path), deletedOnPurpose)
 		}
 	}

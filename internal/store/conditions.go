@@ -81,6 +81,5 @@ func (b *S3) Abandon(ctx context.Context, l *Lease) error {
 	if !l.isNew {
 		return l.Release(ctx)
 	}
-	l.end()
-	return b.deleteCurrent(ctx, LockKey)
+	return l.endWith(func() error { return b.deleteCurrent(ctx, LockKey) })
 }

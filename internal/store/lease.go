@@ -202,11 +202,17 @@ func (l *Lease) Release(ctx context.Context) error {
 	return nil
 }
 
-// end ends the lease without a write, for a caller that deletes the lock.
-func (l *Lease) end() {
+// endWith ends the renewals and calls deleteLock. If that fails, the lease can still be released.
+func (l *Lease) endWith(deleteLock func() error) error {
 	l.mu.Lock() // a renewal in flight finishes first, or it could write the lock after the deletion
-	_ = l.lose("it was deleted")
-	l.mu.Unlock()
 	l.stop()
+	l.mu.Unlock()
 	<-l.done
+	if err := deleteLock(); err != nil {
+		return err
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	_ = l.lose("it was deleted")
+	return nil
 }

@@ -152,12 +152,13 @@ func (p *Purge) DeleteLock(ctx context.Context, lease *Lease) error {
 	if err := lease.Check(ctx); err != nil {
 		return fmt.Errorf("purge %s: %w", p.bucket, err)
 	}
-	lease.end()
-	all, err := p.read(ctx, LockKey)
-	if err != nil {
-		return fmt.Errorf("purge %s: %w", p.bucket, err)
-	}
-	return p.delete(ctx, all, func(key string) bool { return key == LockKey })
+	return lease.endWith(func() error {
+		all, err := p.read(ctx, LockKey)
+		if err != nil {
+			return fmt.Errorf("purge %s: %w", p.bucket, err)
+		}
+		return p.delete(ctx, all, func(key string) bool { return key == LockKey })
+	})
 }
 
 // delete deletes the owned versions of some keys. The latest ones go last, so that no old version becomes current.

@@ -251,7 +251,8 @@ func (a accounts) GetUserAccount(access string) (auth.Account, error) {
 type metadata struct{ meta.XattrMeta }
 
 func (m metadata) RetrieveAttribute(f *os.File, bucket, object, name string) ([]byte, error) {
-	if f == nil && object != "" && name == "etag" {
+	isOldVersion := filepath.IsAbs(bucket) // versitygw copies all its attributes when it becomes the latest again
+	if f == nil && object != "" && name == "etag" && !isOldVersion {
 		if _, err := m.XattrMeta.RetrieveAttribute(nil, bucket, object, "delete-marker"); err == nil {
 			return nil, meta.ErrNoSuchKey
 		}
