@@ -44,8 +44,8 @@ packages: ## Install missing Debian packages
 	@hack/packages.sh
 
 .PHONY: browser
-browser: ## Install Chromium, for tests of web pages
-	@hack/packages.sh chromium
+browser: ## Install Chromium and Git, which tests need
+	@hack/packages.sh chromium git
 
 # Most of the standard library that clusterup needs is compiled while modules are downloaded.
 # Where servers have to be compiled, their modules are downloaded while clusterup is compiled.
@@ -96,7 +96,7 @@ controllers: # cert-manager and metrics-server, for end-to-end tests
 .PHONY: test-unit
 test-unit: build ## Run unit tests and tests with real servers
 	CLUSTERUP_REQUIRE_SERVERS=1 go test -p 3 -exec 'env GOMAXPROCS=1 GOGC=400' -count=1 -timeout 20m -parallel 8 -vet=off -ldflags=-s ./internal/hook/consul ./internal/hook/vault ./internal/terraform ./internal/localcluster \
-		./internal/app ./internal/... ./addons/... ./cmd/... ./templates/... ./terraform/...
+		./internal/app ./internal/... ./addons/... ./cmd/... ./templates/... ./terraform/... ./test/sequence
 
 .PHONY: test-tools
 test-tools: ## Test the programs in tools/
@@ -133,7 +133,11 @@ bench-create: preflight packages servers ## Compare the time of `create` with a 
 ##@ Long loops
 
 .PHONY: soak
-soak: soak-unit soak-e2e ## Run tests that take hours, such as random crashes
+soak: soak-sequence soak-unit soak-e2e ## Run tests that take hours, such as random crashes
+
+.PHONY: soak-sequence
+soak-sequence: servers ## Run 1,000 random steps beside another team's objects; SEED chooses them
+	CLUSTERUP_REQUIRE_SERVERS=1 go test -count=1 -timeout 1h -vet=off -v ./test/sequence -steps 1000 -seed $(or $(SEED),2)
 
 .PHONY: soak-unit
 soak-unit: packages servers

@@ -14,6 +14,7 @@ import (
 	"clusterup.dev/clusterup/addons"
 	"clusterup.dev/clusterup/internal/addon"
 	"clusterup.dev/clusterup/internal/config"
+	"clusterup.dev/clusterup/internal/files"
 	"clusterup.dev/clusterup/internal/hint"
 	"clusterup.dev/clusterup/internal/secret"
 )
@@ -49,7 +50,7 @@ func addonSources(beside string, dirs []string) ([]addon.Source, error) {
 			continue // or its add-ons would replace themselves
 		}
 		dir = filepath.Clean(dir)
-		all = append(all, addon.Source{Name: dir, FS: os.DirFS(dir)})
+		all = append(all, addon.Source{Name: dir, FS: files.Snapshot(os.DirFS(dir))})
 	}
 	return all, nil
 }

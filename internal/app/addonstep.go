@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"clusterup.dev/clusterup/internal/converge"
+	"clusterup.dev/clusterup/internal/deploy"
 	"clusterup.dev/clusterup/internal/kube"
 	"clusterup.dev/clusterup/internal/kube/apply"
 	"clusterup.dev/clusterup/internal/kube/ready"
@@ -87,7 +88,11 @@ func (s *Session) apply(name string) converge.Step {
 			if err != nil {
 				return converge.Plan{}, err
 			}
-			return s.withoutSamples(ctx, name, converge.Plan{Changes: plan.Changes(), Do: func(ctx context.Context) error { return s.applyObjects(ctx, name, plan) }})
+			changes := plan.Changes()
+			if err := s.markDowngrades(ctx, name, changes); err != nil {
+				return converge.Plan{}, err
+			}
+			return s.withoutSamples(ctx, name, converge.Plan{Changes: changes, Do: func(ctx context.Context) error { return s.applyObjects(ctx, name, plan) }})
 		},
 	}
 }
@@ -98,6 +103,20 @@ func (s *Session) applyObjects(ctx context.Context, addon string, plan *apply.Pl
 	}
 	defer s.saveObserved(ctx, addon, plan)
 	return plan.Apply(ctx)
+}
+
+// markDowngrades makes changes destructive that start an older Consul or Vault.
+func (s *Session) markDowngrades(ctx context.Context, addon string, changes []converge.Change) error {
+	part, _, err := s.part(ctx, addon)
+	if err != nil {
+		return err
+	}
+	cluster, err := s.cluster(ctx)
+	if err != nil {
+		return err
+	}
+	downgrades := deploy.Downgrades{Cluster: cluster, Servers: []string{consulOwner, vaultOwner}, Current: s.currentRelease}
+	return downgrades.Mark(ctx, changes, part.Objects)
 }
 
 // createAll is the plan for a cluster that doesn't exist yet.

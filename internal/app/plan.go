@@ -51,6 +51,10 @@ func (s *Session) Plan(ctx context.Context, only string) ([]converge.Planned, er
 	if !slices.ContainsFunc(planned, converge.Planned.Pending) { // there will be no question
 		s.flushObserved(ctx)
 	}
+	planned, wrong := s.withCheckout(ctx, planned)
+	if wrong != nil {
+		return nil, wrong
+	}
 	staging := slices.IndexFunc(planned, func(p converge.Planned) bool { return p.Step.Name == stage })
 	if staging < 0 {
 		return planned, err
@@ -156,6 +160,9 @@ func (s *Session) Apply(ctx context.Context, planned []converge.Planned, observe
 		return nil, err
 	}
 	s.flushObserved(ctx)
+	if err := s.recordCheckout(ctx, planned); err != nil {
+		return nil, err
+	}
 	s.rememberFile(planned)
 	digest := ""
 	if want, err := s.rendered(ctx); err == nil {
@@ -163,6 +170,9 @@ func (s *Session) Apply(ctx context.Context, planned []converge.Planned, observe
 	}
 	end := s.begin(ctx, digest, planned)
 	results, err := runner.Apply(ctx, planned)
+	if ctx.Err() == nil && slices.ContainsFunc(planned, func(p converge.Planned) bool { return p.Plan.After != "" }) {
+		err = errors.Join(err, s.recordCheckout(ctx, planned))
+	}
 	end(ctx, results, err)
 	return results, err
 }

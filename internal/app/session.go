@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"clusterup.dev/clusterup/internal/addon"
+	"clusterup.dev/clusterup/internal/checkout"
 	"clusterup.dev/clusterup/internal/hint"
 	"clusterup.dev/clusterup/internal/hook"
 	"clusterup.dev/clusterup/internal/hook/consul"
@@ -41,6 +42,7 @@ type Session struct {
 	services      // what hooks opened
 	history       // of runs
 
+	checkout   *checkout.Checkout // that the last plan with changes was made from
 	cluster    later[*kube.Cluster]
 	terraform  *terraform.Terraform           // nil for an existing cluster
 	notApplied atomic.Pointer[terraform.Plan] // of Terraform; nil if there is nothing to apply

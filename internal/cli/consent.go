@@ -17,13 +17,14 @@ import (
 
 // approve prints a plan, and returns nil if it may be applied. unplanned has the errors of steps without a plan.
 func (o *options) approve(ctx context.Context, session *app.Session, planned []converge.Planned, unplanned error, confirm bool) error {
-	if confirm {
+	refusal := session.Check(planned)
+	if confirm || refusal != nil {
 		output.Plan(o.Err, o.terminal(o.Err), planned)
 	} else if o.format == "text" {
 		output.KnownPlan(o.Out, o.terminal(o.Out), planned)
 	}
-	if err := session.Check(planned); err != nil {
-		return err
+	if refusal != nil {
+		return refusal
 	}
 	if confirm {
 		if unplanned != nil {
