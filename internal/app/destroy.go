@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"clusterup.dev/clusterup/internal/checkout"
 	"clusterup.dev/clusterup/internal/converge"
 	"clusterup.dev/clusterup/internal/deploy"
 	"clusterup.dev/clusterup/internal/hint"
@@ -186,6 +187,11 @@ func (d *Destruction) Apply(ctx context.Context, observe func(converge.Event)) (
 	}
 	if err := s.deleteObserved(ctx); err != nil {
 		return "", fmt.Errorf("deleting what was observed of the cluster: %w", err)
+	}
+	if s.s3 != nil { // no work is left that an older checkout could undo
+		if err := s.bucket.Delete(ctx, checkout.Key); err != nil {
+			return "", fmt.Errorf("deleting the record of checkouts: %w", err)
+		}
 	}
 	left := d.describeInfrastructure(ctx)
 	if err := s.removeShell(); err != nil {

@@ -18,9 +18,9 @@ import (
 // approve prints a plan, and returns nil if it may be applied. unplanned has the errors of steps without a plan.
 func (o *options) approve(ctx context.Context, session *app.Session, planned []converge.Planned, unplanned error, confirm bool) error {
 	refusal := session.Check(planned)
-	if confirm || refusal != nil {
+	if confirm || errors.Is(refusal, converge.ErrNoConsent) {
 		output.Plan(o.Err, o.terminal(o.Err), planned)
-	} else if o.format == "text" {
+	} else if refusal == nil && o.format == "text" {
 		output.KnownPlan(o.Out, o.terminal(o.Out), planned)
 	}
 	if refusal != nil {

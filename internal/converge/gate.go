@@ -4,6 +4,7 @@ package converge
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,9 @@ import (
 
 	"clusterup.dev/clusterup/internal/hint"
 )
+
+// ErrNoConsent means that the gate refused a change.
+var ErrNoConsent = errors.New("no consent")
 
 // Selection is the value of a flag that gives consent. The zero Selection has no subject.
 type Selection struct {
@@ -67,17 +71,17 @@ func (g *Gate) Check(changes []Change) error {
 	destructive := g.Destroy.rest(filter(changes, Change.IsDestructive))
 	switch {
 	case len(adopting) > 0:
-		err := fmt.Errorf("not adopting what clusterup didn't create: %s", list(adopting, subjectOf))
+		err := fmt.Errorf("%w to adopt what clusterup didn't create: %s", ErrNoConsent, list(adopting, subjectOf))
 		return hint.With(err, "%s", advise("--adopt", adopting))
 	case len(destructive) > 0 && g.Ask == nil:
-		err := fmt.Errorf("destructive changes need consent: %s", list(destructive, lossOf()))
+		err := fmt.Errorf("%w to destructive changes: %s", ErrNoConsent, list(destructive, lossOf()))
 		return hint.With(err, "%s", advise("--allow-prune", destructive))
 	}
 	return nil
 }
 
 // Approve returns nil if the flags or the operator allow all changes. It asks about each change once. The error
-// of a refusal is one line that names the subjects, with a hint that names the flag.
+// of a refusal wraps ErrNoConsent and names the subjects in one line, with a hint that names the flag.
 func (g *Gate) Approve(ctx context.Context, changes []Change) error {
 	open := g.Destroy.rest(filter(changes, Change.IsDestructive))
 	if err := g.Check(changes); err != nil || len(open) == 0 {
