@@ -138,7 +138,8 @@ func (p *Purge) Apply(ctx context.Context, lease *Lease, beforeKey func() error)
 	if err := lease.Check(ctx); err != nil {
 		return fmt.Errorf("purge %s: %w", p.bucket, err)
 	}
-	if err := p.delete(ctx, all, func(key string) bool { return key != LockKey && key != SigningKeyObject }); err != nil {
+	isData := func(key string) bool { return key != LockKey && key != SigningKeyObject }
+	if err := p.delete(ctx, all, isData); err != nil {
 		return err
 	}
 	if err := beforeKey(); err != nil {
@@ -258,6 +259,7 @@ func isForeign(v *objectVersion) bool { return !v.isOwned }
 func (h *history) hidesOwned(marker *objectVersion) bool {
 	for _, v := range h.versions {
 		switch {
+		case v.isLatest: // no marker follows it
 		case marker.isLatest, v.modified.Before(marker.modified):
 			return v.isOwned
 		case v.modified.Equal(marker.modified) && !v.isOwned: // their order is unknown
@@ -275,7 +277,8 @@ func (b *S3) listVersions(ctx context.Context, prefix string) ([]*history, error
 		if byKey[key] == nil {
 			byKey[key] = &history{key: key}
 		}
-		v := &objectVersion{key: key, id: id, modified: aws.ToTime(modified), isLatest: aws.ToBool(isLatest)}
+		v := &objectVersion{key: key, id: id, isLatest: aws.ToBool(isLatest)}
+		v.modified = aws.ToTime(modified).Truncate(time.Second) // some servers are more precise only for markers
 		if isMarker {
 			byKey[key].markers = append(byKey[key].markers, v)
 		} else {
