@@ -14,7 +14,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/tools/clientcmd"
+	"sigs.k8s.io/yaml"
 
 	"clusterup.dev/clusterup/internal/converge"
 	"clusterup.dev/clusterup/internal/hint"
@@ -42,8 +44,17 @@ func teardown(t *testing.T, outer *world) {
 // putByHand creates or updates an object as `kubectl apply` does.
 func (w *world) putByHand(t *testing.T, path, text string) {
 	t.Helper()
+	var object unstructured.Unstructured
+	if err := yaml.Unmarshal([]byte(text), &object.Object); err != nil {
+		t.Fatal(err)
+	}
+	object.SetName(filepath.Base(path))
+	body, err := object.MarshalJSON()
+	if err != nil {
+		t.Fatal(err)
+	}
 	request := w.client.Discovery().RESTClient().Patch("application/apply-patch+yaml").AbsPath(path)
-	if _, err := request.Param("fieldManager", "kubectl").Body([]byte(text)).DoRaw(t.Context()); err != nil {
+	if err := request.Param("fieldManager", "kubectl").Body(body).Do(t.Context()).Error(); err != nil {
 		t.Fatal(path, err)
 	}
 }
