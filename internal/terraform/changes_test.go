@@ -11,8 +11,11 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/hashicorp/terraform-plugin-go/tfprotov6"
 
 	"clusterup.dev/clusterup/internal/converge"
+	"clusterup.dev/clusterup/internal/localcluster"
+	"clusterup.dev/clusterup/internal/localcluster/provider"
 	"clusterup.dev/clusterup/internal/terraform"
 )
 
@@ -141,5 +144,19 @@ func TestPlansAreComparedByTheirValues(t *testing.T) {
 	}
 	if tf.RemovePlans(); exists(shown.File) || !exists(other.File) {
 		t.Error("RemovePlans removes other files than those of its own plans")
+	}
+}
+
+// Reading a saved plan needs the provider, which for local nodes is in this process. No node is started.
+func TestPlanOfLocalNodesIsRead(t *testing.T) {
+	t.Parallel()
+	c := newPlace(t).config(nil)
+	c.Module = os.DirFS("../../terraform/local")
+	c.Provider = &terraform.Provider{Address: provider.Address, New: func(report func(string)) tfprotov6.ProviderServer {
+		return provider.New(localcluster.Config{}, report)
+	}}
+	changes := plan(t, terraform.New(c)).Changes
+	if len(changes) == 0 || changes[0].Subject.Name != "clusterup_nodes.this" || changes[0].Action != converge.Create {
+		t.Errorf("the plan is %+v", changes)
 	}
 }

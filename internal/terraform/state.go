@@ -4,6 +4,7 @@ package terraform
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/subtle"
@@ -98,7 +99,7 @@ func (s *stateServer) answer(ctx context.Context, method string, body []byte) (r
 	case http.MethodGet:
 		response, s.version, err = s.bucket.Get(ctx, StateKey)
 		if err == nil || errors.Is(err, store.ErrNotFound) {
-			err = errors.Join(s.checkSerial(response), err)
+			err = cmp.Or(s.checkSerial(response), err) // a lost state must not be planned as an empty one
 		}
 	case http.MethodPost:
 		var written store.Version
