@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"clusterup.dev/clusterup/internal/checkout"
 	"clusterup.dev/clusterup/internal/converge"
 	"clusterup.dev/clusterup/internal/release"
 	"clusterup.dev/clusterup/internal/store"
@@ -24,7 +25,7 @@ func (s *Session) checkKeys(ctx context.Context) error {
 	if s.s3 == nil {
 		return nil
 	}
-	keys := append(release.FixedKeys(), bindingKey)
+	keys := append(release.FixedKeys(), bindingKey, checkout.Key)
 	if s.bucketOwner().HasTerraform {
 		keys = append(keys, terraform.StateKey, terraform.LockKey)
 	}

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"clusterup.dev/clusterup/internal/checkout"
 	"clusterup.dev/clusterup/internal/hint"
 	"clusterup.dev/clusterup/internal/secret"
 	"clusterup.dev/clusterup/internal/store"
@@ -142,6 +143,7 @@ func foreignKeyRefused(t *testing.T, w *world) {
 	}
 	for _, key := range []string{
 		store.LockKey, "current.json", "pin.json", bindingKey, secret.SigningKeyObject, "tokens/demo/admin/000001.age",
+		checkout.Key,
 	} {
 		refuse(key, w.bucketVersions)
 	}
@@ -177,6 +179,9 @@ func legacyBucket(t *testing.T, w *world) {
 	password := w.password(t)
 	s := w.hold(t)
 	s.Close()
+	if err := w.bucket.Delete(t.Context(), checkout.Key); err != nil { // that version didn't write it
+		t.Fatal(err)
+	}
 	signed := w.bucket.Signed(s.signingKey.Sign)
 	for _, key := range w.keys(t) {
 		to := signed

@@ -167,11 +167,11 @@ func (p *Purge) delete(ctx context.Context, all []*history, isSelected func(key 
 	b := p.bucket
 	var old, latest []types.ObjectIdentifier
 	for _, h := range all {
-		for _, v := range slices.Concat(h.versions, h.markers) {
+		for i, v := range slices.Concat(h.versions, h.markers) {
 			id := types.ObjectIdentifier{Key: b.key(v.key), VersionId: v.id}
 			switch {
 			case !v.isOwned || !isSelected(v.key):
-			case v.isLatest:
+			case v.isLatest, i == 0: // the newest version shows who owns the delete marker after it
 				latest = append(latest, id)
 			default:
 				old = append(old, id)
