@@ -14,6 +14,7 @@ import (
 	"clusterup.dev/clusterup/addons"
 	"clusterup.dev/clusterup/internal/addon"
 	"clusterup.dev/clusterup/internal/config"
+	"clusterup.dev/clusterup/internal/config/strictyaml"
 	"clusterup.dev/clusterup/internal/files"
 	"clusterup.dev/clusterup/internal/hint"
 	"clusterup.dev/clusterup/internal/secret"
@@ -91,6 +92,7 @@ func besideFile(env *config.Environment) string {
 type chosen struct {
 	*addon.Addon
 	values  map[string]any
+	ignore  []addon.Ignore // of addon.yaml and of the environment
 	hooks   []addon.Hook
 	specs   []secret.Spec
 	outputs []string // of the Terraform module, which its templates read
@@ -113,7 +115,10 @@ func choose(env *config.Environment, catalog *addon.Catalog) ([]chosen, error) {
 	}
 	all := make([]chosen, len(selected))
 	for i, a := range selected {
-		c := chosen{Addon: a, outputs: a.Outputs()}
+		c := chosen{Addon: a, outputs: a.Outputs(), ignore: slices.Clone(a.Ignore)}
+		for _, rule := range env.Spec.Addons[index[a.Name]].Ignore {
+			c.ignore = append(c.ignore, addon.Ignore(rule))
+		}
 		if c.values, err = a.Merge(env.Spec.Addons[index[a.Name]].Values); err != nil {
 			return nil, atValue(env, index[a.Name], err)
 		}
@@ -126,6 +131,28 @@ func choose(env *config.Environment, catalog *addon.Catalog) ([]chosen, error) {
 		all[i] = c
 	}
 	return all, nil
+}
+
+// checkIgnored returns an error for each rule under ignore in the environment's file that names no object.
+// objects are by add-on.
+func checkIgnored(env *config.Environment, objects map[string][]addon.Object) []error {
+	var errs []error
+	for i, ref := range env.Spec.Addons {
+		var names []string
+		for _, o := range objects[ref.Name] {
+			names = append(names, o.GetKind(), o.GetKind()+"/"+o.GetName())
+		}
+		slices.Sort(names)
+		names = slices.Compact(names)
+		for j, rule := range ref.Ignore {
+			if !slices.Contains(names, rule.Object) {
+				at := []any{"spec", "addons", i, "ignore", j, "object"}
+				err := env.Errorf(at, "add-on %s has no %s", ref.Name, rule.Object)
+				errs = append(errs, hint.With(err, "%s", strictyaml.Nearest(rule.Object, names)))
+			}
+		}
+	}
+	return errs
 }
 
 // atValue adds the place in the environment's file to errors about values of an add-on.

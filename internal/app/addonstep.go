@@ -92,7 +92,10 @@ func (s *Session) apply(name string) converge.Step {
 			if err := s.markDowngrades(ctx, name, changes); err != nil {
 				return converge.Plan{}, err
 			}
-			return s.withoutSamples(ctx, name, converge.Plan{Changes: changes, Do: func(ctx context.Context) error { return s.applyObjects(ctx, name, plan) }})
+			return s.withoutSamples(ctx, name, converge.Plan{
+				Changes: changes, Notices: plan.Notices(), After: s.planning.Load().findMutator(ctx, name, plan),
+				Do: func(ctx context.Context) error { return s.applyObjects(ctx, name, plan) },
+			})
 		},
 	}
 }
@@ -177,6 +180,16 @@ func (s *Session) planOptions(rules release.Rules, definitions []*unstructured.U
 		Ready:       waitOptions(rules),
 		Replace:     func(r kube.Ref) bool { return named(rules.Replace, r) },
 		Ignore:      func(r kube.Ref) []string { return rules.Ignored(r.Kind, r.Name) },
+	}
+}
+
+// wasApplied returns a function that reports whether the current release has an object. An attempt doesn't count:
+// it may have ended before the object was applied.
+func wasApplied(read later[release.Inventory]) func(context.Context, kube.Ref) (bool, error) {
+	return func(ctx context.Context, r kube.Ref) (bool, error) {
+		inventory, err := read(ctx)
+		ref := release.Ref{APIVersion: r.APIVersion, Kind: r.Kind, Namespace: r.Namespace, Name: r.Name}
+		return inventory.Origin(ref).Current, err
 	}
 }
 

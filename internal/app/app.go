@@ -42,6 +42,8 @@ type Options struct {
 	// AskDestructive is the question of converge.Gate; nil without a terminal.
 	AskDestructive func(ctx context.Context, changes []converge.Change) error
 
+	// ShowKept makes a plan list the fields that programs filled in and that are no drift.
+	ShowKept bool
 	// Say prints one line about something that happens once, such as a new identity.
 	Say func(line string)
 	// Confirm asks a question and returns an error if the answer is no. nil: there is no

@@ -158,7 +158,7 @@ func (a *App) lintSets(sets [][]addon.Object) (warnings []string, err error) {
 	for i, c := range a.addons {
 		objects[c.Name] = sets[i]
 	}
-	var errs []error
+	errs := checkIgnored(a.env, objects)
 	options := lint.Options{Catalog: a.catalog, Names: a.addonNames(), Images: a.env.Spec.Images, ServesMore: !a.HasOwnCluster()}
 	for _, f := range lint.Environment(options, objects) {
 		line := fmt.Sprintf("%s: %s", f.Where(), f.Message)

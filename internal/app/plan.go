@@ -214,14 +214,37 @@ type planning struct {
 	terraform later[terraform.Plan]
 	inventory later[release.Inventory]
 	objects   map[string]later[*apply.Plan] // by add-on
+	needs     map[string][]string           // by add-on
 }
 
 func (s *Session) newPlanning() *planning {
 	p := &planning{inventory: memo(s.inventoryNow), terraform: s.planTerraformOnce(), objects: map[string]later[*apply.Plan]{}}
+	p.needs = map[string][]string{}
 	for _, target := range s.targets() {
+		p.needs[target.name] = target.needs
 		p.objects[target.name] = memo(func(ctx context.Context) (*apply.Plan, error) { return s.planObjectsNow(ctx, target.name) })
 	}
 	return p
+}
+
+// findMutator returns the step of an add-on that addon needs, directly or not, and that changes a mutating webhook
+// for objects of plan; "" if there is none, or if p is nil.
+func (p *planning) findMutator(ctx context.Context, addon string, plan *apply.Plan) string {
+	if p == nil {
+		return ""
+	}
+	needs := slices.Clone(p.needs[addon])
+	for i := 0; i < len(needs); i++ { // needs grows
+		need := needs[i]
+		if p.objects[need] == nil || slices.Contains(needs[:i], need) {
+			continue
+		}
+		if earlier, err := p.objects[need](ctx); err == nil && plan.IsMutatedAfter(earlier) {
+			return need + "/apply"
+		}
+		needs = append(needs, p.needs[need]...)
+	}
+	return ""
 }
 
 // planObjects compares the objects of an add-on with the cluster.
@@ -242,6 +265,7 @@ func (s *Session) planObjectsNow(ctx context.Context, addon string) (*apply.Plan
 		return nil, err
 	}
 	options := s.planOptions(part.Rules, definitions)
+	options.WasApplied, options.ListKept = wasApplied(memo(s.inventory)), s.options.ShowKept
 	options.Observed = s.readObserved(ctx, addon)
 	if slices.ContainsFunc(part.Objects, ready.DeletesItself) {
 		inventory, err := s.inventory(ctx)

@@ -45,7 +45,7 @@ func (a *App) render(tokens *secret.Set, site addon.Site) ([][]addon.Object, err
 func (a *App) renderAll(in addon.Input) ([][]addon.Object, error) {
 	in.Environment, in.Images = a.Name(), a.env.Spec.Images
 	sets := make([][]addon.Object, 0, len(a.addons))
-	rendered, addons := make(map[string][]addon.Object), make([]*addon.Addon, 0, len(a.addons))
+	rendered, addons := make(map[string][]addon.Object), make([]drift.Watched, 0, len(a.addons))
 	order, needs := []int{}, []int{} // indexes of a.addons, and how many others each waits for
 	for i, c := range a.addons {
 		in.Addon, in.Values, in.Needed = c.Addon, c.values, nil
@@ -59,7 +59,7 @@ func (a *App) renderAll(in addon.Input) ([][]addon.Object, error) {
 			return nil, err
 		}
 		sets = append(sets, objects)
-		rendered[c.Name], addons = objects, append(addons, c.Addon)
+		rendered[c.Name], addons = objects, append(addons, drift.Watched{Name: c.Name, Dir: c.Dir, Ignore: c.ignore})
 	}
 	// A shared namespace is needed as soon as the first of its add-ons is applied.
 	slices.SortStableFunc(order, func(i, j int) int { return needs[i] - needs[j] })
@@ -132,7 +132,7 @@ func (c chosen) part(objects []addon.Object) release.Part {
 		plain[i] = o.Unstructured
 	}
 	return release.Part{Addon: c.Name, Version: c.Version, Objects: plain, Rules: release.Rules{
-		Needs: c.Needs, Replace: c.Replace, Protect: c.Protect, Ignore: c.Ignore, Ready: c.Ready,
+		Needs: c.Needs, Replace: c.Replace, Protect: c.Protect, Ignore: c.ignore, Ready: c.Ready,
 	}}
 }
 

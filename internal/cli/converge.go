@@ -75,7 +75,7 @@ func (o *options) reconcileEvery(c *cobra.Command, args []string, interval time.
 }
 
 func newDiff(o *options) *cobra.Command {
-	return newCommand("diff ENV", "Show what create would change", o.reads(func(ctx context.Context, session *app.Session, _ []string) error {
+	c := newCommand("diff ENV", "Show what create would change", o.reads(func(ctx context.Context, session *app.Session, _ []string) error {
 		planned, err := session.Plan(ctx, "")
 		if err != nil && (planned == nil || !hasChanges(planned) && o.format == "text") {
 			return err // without the failed step, "nothing to do" may be wrong
@@ -89,6 +89,8 @@ func newDiff(o *options) *cobra.Command {
 		}
 		return errors.Join(err, writeErr)
 	}))
+	c.Flags().BoolVar(&o.ShowKept, "show-kept", false, "also list the fields that programs filled in, which are no drift")
+	return c
 }
 
 type run struct {

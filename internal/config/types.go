@@ -153,4 +153,14 @@ type AddonRef struct {
 	Name string `yaml:"name" jsonschema:"required"`
 	// Values that override the add-on's defaults.
 	Values map[string]any `yaml:"values,omitempty"`
+	// Fields that other controllers manage, in addition to those that the add-on lists.
+	Ignore []Ignore `yaml:"ignore,omitempty"`
+}
+
+// Ignore names fields whose value in the manifest is applied only when the object is created.
+type Ignore struct {
+	// An object of the add-on, as "Service/web", or "Service" for all of that kind.
+	Object string `yaml:"object" jsonschema:"required"`
+	// Paths as diff shows them, such as "spec.type".
+	Fields []string `yaml:"fields" jsonschema:"required"`
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"clusterup.dev/clusterup/internal/config/strictyaml"
+	"clusterup.dev/clusterup/internal/fieldpath"
 	"clusterup.dev/clusterup/internal/hint"
 )
 
@@ -151,6 +152,30 @@ func (e *Environment) checkAddons() error {
 				"keep one of them, with the values of both")
 		}
 		seen[a.Name] = i
+		for j, rule := range a.Ignore {
+			if err := e.checkIgnore(rule, []any{"spec", "addons", i, "ignore", j}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (e *Environment) checkIgnore(rule Ignore, at []any) error {
+	if rule.Object == "" || len(rule.Fields) == 0 {
+		return hint.With(e.Errorf(at, "a rule under ignore needs an object and fields"),
+			"write {object: Service/web, fields: [spec.type]}")
+	}
+	for i, text := range rule.Fields {
+		field := append(slices.Clip(at), "fields", i)
+		path, err := fieldpath.Parse(text)
+		if err != nil {
+			return hint.With(e.Errorf(field, "%v", err), "%s", hint.Of(err))
+		}
+		if path.Identifies() {
+			return hint.With(e.Errorf(field, "%s can't be ignored: it identifies the object", text),
+				"name single fields, such as metadata.annotations")
+		}
 	}
 	return nil
 }

@@ -36,10 +36,17 @@ type record struct {
 	Objects []*unstructured.Unstructured `json:"objects"` // from apply.Outline
 }
 
+// Watched is an add-on that gets a record.
+type Watched struct {
+	Name   string
+	Dir    string         // its folder in errors
+	Ignore []addon.Ignore // its own rules and those of the environment
+}
+
 // AddRecords adds a record to every add-on if the reconciler is one of them, and lets it read
 // the objects in the records. sets are the objects of addons.
-func AddRecords(environment string, addons []*addon.Addon, sets [][]addon.Object) error {
-	at := slices.IndexFunc(addons, func(a *addon.Addon) bool { return a.Name == Addon })
+func AddRecords(environment string, addons []Watched, sets [][]addon.Object) error {
+	at := slices.IndexFunc(addons, func(a Watched) bool { return a.Name == Addon })
 	if at < 0 {
 		return nil
 	}

@@ -26,7 +26,7 @@ func TestAddRecords(t *testing.T) {
 		}
 		return objects
 	}
-	addons := []*addon.Addon{{Name: Addon}, {Name: "shop"}}
+	addons := []Watched{{Name: Addon}, {Name: "shop"}}
 	sets := func() [][]addon.Object {
 		return [][]addon.Object{
 			parse("{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: reader}, rules: [{verbs: [create]}]}"),

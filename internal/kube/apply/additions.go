@@ -28,11 +28,11 @@ import (
 // controllers are the field managers of Kubernetes itself, k3s and MicroK8s included.
 var controllers = []string{ //nolint:gochecknoglobals // a table
 	"kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet",
-	"cloud-controller-manager", "clusterrole-aggregation-controller", "k3s", "kubelite",
+	"cloud-controller-manager", aggregator, "k3s", "kubelite",
 }
 
 // controllerFields are the fields that controllers may add, besides the status. Anyone can
-// use their names, so everything else that they add is drift.
+// use their names, so for everything else they count as any other program.
 var controllerFields = []fieldpath.Path{ //nolint:gochecknoglobals // a table
 	{{Key: "metadata"}, {Key: "annotations"}},
 	{{Key: "metadata"}, {Key: "labels"}},
@@ -43,15 +43,18 @@ var controllerFields = []fieldpath.Path{ //nolint:gochecknoglobals // a table
 }
 
 var ( //nolint:gochecknoglobals // constants
-	statusField     = fieldpath.Path{{Key: "status"}}
-	finalizersField = fieldpath.Path{{Key: "metadata"}, {Key: "finalizers"}}
-	replicasField   = fieldpath.Path{{Key: "spec"}, {Key: "replicas"}}
+	statusField      = fieldpath.Path{{Key: "status"}}
+	labelsField      = fieldpath.Path{{Key: "metadata"}, {Key: "labels"}}
+	annotationsField = fieldpath.Path{{Key: "metadata"}, {Key: "annotations"}}
+	rulesField       = fieldpath.Path{{Key: "rules"}}
+	finalizersField  = fieldpath.Path{{Key: "metadata"}, {Key: "finalizers"}}
+	replicasField    = fieldpath.Path{{Key: "spec"}, {Key: "replicas"}}
 	// restartedField is what `kubectl rollout restart` sets.
 	restartedField = fieldpath.Path{{Key: "spec"}, {Key: "template"}, {Key: "metadata"}, {Key: "annotations"}, {Key: "kubectl.kubernetes.io/restartedAt"}}
 )
 
-// findAdditions returns the fields that others added to live and that aren't exempt; nil if
-// there are none. A Namespace has none: many tools label it.
+// findAdditions returns the fields that others added to live and that are neither exempt nor filled in
+// by a program; nil if there are none. A Namespace has none: many tools label it.
 func (p *Plan) findAdditions(o *object, live *unstructured.Unstructured) (*fieldset.Set, error) {
 	if o.IsNamespace() {
 		return nil, nil //nolint:nilnil // no additions
@@ -61,7 +64,7 @@ func (p *Plan) findAdditions(o *object, live *unstructured.Unstructured) (*field
 		return nil, err
 	}
 	exempt := slices.Concat([]fieldpath.Path{restartedField}, injectedFields(o.body), ignored)
-	added, kept := fieldset.NewSet(), fieldset.NewSet()
+	added, kept := fieldset.NewSet(), setOf(findFilled(o, live))
 	for _, m := range managersOf(live) {
 		if m.isOwn() {
 			kept = kept.Union(m.fields)
@@ -105,7 +108,7 @@ func exemptFields(m manager, manifest map[string]any) []fieldpath.Path {
 	}
 	exempt = append(exempt, controllerFields...)
 	if manifest["aggregationRule"] != nil {
-		exempt = append(exempt, fieldpath.Path{{Key: "rules"}})
+		exempt = append(exempt, rulesField)
 	}
 	if manifest["type"] == string(corev1.SecretTypeServiceAccountToken) {
 		exempt = append(exempt, fieldpath.Path{{Key: "data"}})
@@ -173,21 +176,28 @@ func without(value any, set *fieldset.Set) any {
 
 // withoutAdditions returns what an apply makes of live if it also removes the additions;
 // after is what it makes of live otherwise. The API server says so in a dry-run, because it
-// may set defaults instead. managers are for takeOver; nil if there are no additions.
+// may set defaults instead. managers are for takeOver; nil if no field changes its owner.
 func (p *Plan) withoutAdditions(ctx context.Context, o *object, live, after *unstructured.Unstructured) (result *unstructured.Unstructured, managers []metav1.ManagedFieldsEntry, err error) {
 	added, err := p.findAdditions(o, after)
+	if err == nil {
+		managers, err = managersAfterTakeOver(o, live, after, added)
+	}
 	if err != nil || added == nil {
-		return after, nil, err
+		return after, managers, err
 	}
 	content, _ := without(after.Object, added).(map[string]any)
-	return p.tryWithout(ctx, o, live, content, added)
+	result, err = p.tryUpdate(ctx, o, &unstructured.Unstructured{Object: content})
+	return result, managers, err
 }
 
 // insteadOfAdditions is withoutAdditions for an apply that the API server refuses because of them: to change
 // the number of a port is to add another port with the same name. So are defaults that the manifest forbids now. It returns the
 // refusal if that isn't the reason.
-func (p *Plan) insteadOfAdditions(ctx context.Context, o *object, live *unstructured.Unstructured, refusal error) (result *unstructured.Unstructured, managers []metav1.ManagedFieldsEntry, err error) {
-	added, err := p.findAdditions(o, live)
+func (p *Plan) insteadOfAdditions(
+	ctx context.Context, one *ObjectPlan, live *unstructured.Unstructured, refusal error,
+) (result *unstructured.Unstructured, managers []metav1.ManagedFieldsEntry, err error) {
+	o := one.sent
+	added, err := p.findAdditions(one.wanted, live)
 	if err != nil {
 		return nil, nil, refusal
 	}
@@ -200,10 +210,14 @@ func (p *Plan) insteadOfAdditions(ctx context.Context, o *object, live *unstruct
 		return nil, nil, refusal
 	}
 	content, _ := without(live.Object, added).(map[string]any)
-	result, managers, err = p.tryWithout(ctx, o, live, merge(&unstructured.Unstructured{Object: content}, o.body).Object, added)
-	if err != nil && !apierrors.IsConflict(err) {
+	result, err = p.tryUpdate(ctx, o, merge(&unstructured.Unstructured{Object: content}, o.body))
+	switch {
+	case apierrors.IsConflict(err):
+		return nil, nil, err
+	case err != nil:
 		return nil, nil, refusal
 	}
+	managers, err = moveToOwn(managersOf(live), o.APIVersion, added)
 	return result, managers, err
 }
 
@@ -238,15 +252,12 @@ func insertAll(set *fieldset.Set, path fieldset.Path, value any) {
 	}
 }
 
-// tryWithout returns what the API server makes of content, in which live lacks the added fields.
-func (p *Plan) tryWithout(ctx context.Context, o *object, live *unstructured.Unstructured, content map[string]any, added *fieldset.Set) (result *unstructured.Unstructured, managers []metav1.ManagedFieldsEntry, err error) {
-	result, err = p.cluster.Objects(o.appliedAt, o.Namespace).Update(ctx, &unstructured.Unstructured{Object: content},
-		metav1.UpdateOptions{FieldManager: kube.Manager, DryRun: []string{metav1.DryRunAll}})
-	if err != nil {
-		return nil, nil, err
-	}
-	managers, err = moveToOwn(managersOf(live), o.APIVersion, added)
-	return result, managers, err
+// tryUpdate returns what the API server makes of content in a dry-run.
+func (p *Plan) tryUpdate(
+	ctx context.Context, o *object, content *unstructured.Unstructured,
+) (*unstructured.Unstructured, error) {
+	options := metav1.UpdateOptions{FieldManager: kube.Manager, DryRun: []string{metav1.DryRunAll}}
+	return p.cluster.Objects(o.appliedAt, o.Namespace).Update(ctx, content, options)
 }
 
 // takeOver makes clusterup the owner of the additions, so that the next apply removes them.

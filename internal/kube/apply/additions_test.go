@@ -280,7 +280,7 @@ func TestExemptAdditions(t *testing.T) {
 		return nil
 	}}
 	settled(t, c, objs, ignore)
-	want := "update ConfigMap edited/settings\n  data.state: x ->  (operator)\n  metadata.annotations[\"a.b/c\"]: d ->  (operator)\n"
+	want := "update ConfigMap edited/settings\n  data.state: x ->  (operator)\n"
 	if got := lines(mustPlan(t, c, objs)); got != want {
 		t.Errorf("without the rules:\n%s\nwant\n%s", got, want)
 	}

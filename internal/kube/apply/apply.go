@@ -157,9 +157,9 @@ func (p *Plan) replan(ctx context.Context, o *ObjectPlan) error {
 		return err
 	case again.Action == "", o.Action == converge.Replace && again.Action == converge.Create:
 		return nil // done already: an answer was lost, or something else did it
-	case o.Action == converge.Create && again.Action == converge.Update && !again.force && again.managers == nil:
-		// A controller created it, as in a new namespace, and set no other value and no more fields.
-	case again.Action != o.Action || again.Ref.UID != o.Ref.UID || !hasSameChanges(again.Fields, o.Fields):
+	case o.Action == converge.Create && again.isProvided && again.loss == "":
+		o.Action, o.Fields, o.precondition = again.Action, again.Fields, again.precondition
+	case !o.covers(&again) || !hasSameChanges(again.Fields, o.Fields):
 		return fmt.Errorf("%s: %w", o.Ref, converge.ErrStale)
 	}
 	o.version, o.force, o.sent, o.managers = again.version, again.force, again.sent, again.managers
@@ -194,7 +194,7 @@ func (p *Plan) compareAgain(ctx context.Context, o *ObjectPlan) error {
 			return err
 		case again.guessed:
 			return kube.Transient(errors.New(again.Note))
-		case again.Action != "" && again.Action != o.Action:
+		case again.Action != "" && !o.covers(&again):
 			return fmt.Errorf("%s: %w", o.Ref, converge.ErrStale)
 		}
 		*o = again
@@ -241,6 +241,31 @@ func intercepts(w admissionv1.ValidatingWebhook, o *object) bool {
 	if !o.IsCustom() || w.FailurePolicy != nil && *w.FailurePolicy == admissionv1.Ignore {
 		return false
 	}
+	return isCalledFor(w, o)
+}
+
+// IsMutatedAfter reports whether an earlier plan changes a mutating webhook that is called for an existing object
+// of p. What p changes is then known after that plan is applied.
+func (p *Plan) IsMutatedAfter(earlier *Plan) bool {
+	for _, config := range earlier.pending() {
+		changesWebhooks := config.Action != converge.Update ||
+			slices.ContainsFunc(config.Fields, func(f converge.Field) bool { return contains("webhooks", f.Path) })
+		if config.Ref.Kind != "MutatingWebhookConfiguration" || !changesWebhooks {
+			continue
+		}
+		webhooks, _ := ready.WebhooksOf(config.wanted.body) // applying the earlier plan returns the error
+		for _, w := range webhooks {
+			isMutated := func(o ObjectPlan) bool { return o.Action != converge.Create && isCalledFor(w, o.wanted) }
+			if slices.ContainsFunc(p.Objects, isMutated) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// isCalledFor reports whether the rules and the object selector of a webhook match o.
+func isCalledFor(w admissionv1.ValidatingWebhook, o *object) bool {
 	if selector, err := metav1.LabelSelectorAsSelector(w.ObjectSelector); w.ObjectSelector != nil && err == nil && !selector.Matches(labels.Set(o.Labels)) {
 		return false
 	}

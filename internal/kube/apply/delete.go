@@ -146,22 +146,26 @@ func immutableFields(r kube.Ref, err error) []string {
 }
 
 func (p *Plan) planReplacement(one *ObjectPlan, live *unstructured.Unstructured, fields []string, conflicts []conflict) error {
-	if err := conflictError(one.Ref, conflicts); err != nil {
+	if err := conflictError(one.wanted, live, conflicts); err != nil {
 		return err
 	}
 	names := strings.Join(fields, ", ")
 	err := fmt.Errorf("%s: %s cannot be changed while it exists (the field is immutable)", one.Ref, names)
 	whenDeleted, _, _ := unstructured.NestedString(live.Object, "spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted")
+	isAllowed := p.options.Replace != nil && p.options.Replace(one.Ref)
 	switch {
+	case one.wanted.isAdopted && !isAllowed:
+		return refuseAdoption(one.wanted, live, names)
 	case slices.Contains([]string{"Namespace", "CustomResourceDefinition", "PersistentVolumeClaim", "PersistentVolume"}, one.Ref.Kind):
 		return hint.With(err, "restore the old value in the manifest: a %s is never replaced, because data would be lost", one.Ref.Kind)
 	case one.Ref.Kind == "StatefulSet" && whenDeleted == "Delete":
 		return hint.With(fmt.Errorf("%w, and its volumes are deleted with it (persistentVolumeClaimRetentionPolicy.whenDeleted is Delete)", err),
 			"first run with no other change than whenDeleted: Retain, then make this change")
-	case p.options.Replace == nil || !p.options.Replace(one.Ref):
+	case !isAllowed:
 		return hint.With(err, "list %s/%s under `replace:` in the addon.yaml of its add-on, or delete it with kubectl: it is created again", one.Ref.Kind, one.Ref.Name)
 	}
-	one.Action, one.Fields = converge.Replace, p.guessFields(one, live)
+	one.Action = converge.Replace
+	one.setOutcome(live, p.guessResult(one, live))
 	one.Note = names + " is immutable: the object is deleted and created again"
 	return nil
 }

@@ -189,6 +189,9 @@ func (p *Plan) planWithoutServer(ctx context.Context, one *ObjectPlan, live *uns
 		}
 		return nil
 	}
+	if one.Ref.IsCRD() && apierrors.IsInvalid(refusal) {
+		return explainRefusedDefinition(one.wanted, live, refusal)
+	}
 	if one.wanted.definition == nil || !isAboutFields(refusal) {
 		return kube.Explain(one.Ref, refusal)
 	}
@@ -231,16 +234,18 @@ func schemasOf(crd *unstructured.Unstructured) map[string]any {
 
 // guess plans an object without the API server. It is compared again before it is applied.
 func (p *Plan) guess(one *ObjectPlan, live *unstructured.Unstructured, reason string) {
-	one.guessed, one.Note, one.Fields = true, reason+": compared without the API server", p.guessFields(one, live)
+	one.guessed, one.Note = true, reason+": compared without the API server"
+	one.setOutcome(live, p.guessResult(one, live))
 }
 
-func (p *Plan) guessFields(one *ObjectPlan, live *unstructured.Unstructured) []converge.Field {
+// guessResult returns about what an apply makes of live.
+func (p *Plan) guessResult(one *ObjectPlan, live *unstructured.Unstructured) *unstructured.Unstructured {
 	base := live
 	if added, err := p.findAdditions(one.wanted, live); err == nil && added != nil {
 		content, _ := without(live.Object, added).(map[string]any)
 		base = &unstructured.Unstructured{Object: content}
 	}
-	return Differences(live, merge(base, one.sent.body))
+	return merge(base, one.sent.body)
 }
 
 // merge returns about what live becomes if wanted is applied: defaults and fields of others

@@ -12,8 +12,8 @@ import (
 	"clusterup.dev/clusterup/internal/kube"
 )
 
-// Outline returns a manifest, except of a Secret, with "-" instead of its values. Drift needs
-// no more.
+// Outline returns a manifest, except of a Secret, with "-" instead of its values, and null instead of
+// empty ones. Drift needs no more.
 func Outline(manifest *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	o, err := normalize(manifest)
 	if err != nil {
@@ -33,29 +33,25 @@ func Outline(manifest *unstructured.Unstructured) (*unstructured.Unstructured, e
 	return result, nil
 }
 
-// outline returns nil for empty values, which the API server doesn't store.
+// outline returns nil for empty values: they leave room for programs.
 func outline(value any) any {
 	switch value := value.(type) {
-	case nil:
-		return nil
-	case string:
-		if value == "" || value == "Cg==" { // a CA bundle that something else injects
+	case nil, string:
+		if isEmpty(value) {
 			return nil
 		}
 	case map[string]any:
 		fields := make(map[string]any, len(value))
 		for name, field := range value {
-			if below := outline(field); below != nil {
-				fields[name] = below
-			}
+			fields[name] = outline(field)
 		}
-		if len(fields) > 0 {
-			return fields
-		}
-		return nil
+		return fields
 	case []any:
+		if len(value) == 0 {
+			return nil
+		}
 		key := itemKey(value)
-		if key == "" || len(value) == 0 {
+		if key == "" {
 			break
 		}
 		items := make([]any, len(value))
@@ -69,13 +65,37 @@ func outline(value any) any {
 	return "-"
 }
 
+// withoutEmpty returns a copy of value without the empty fields, which the API server doesn't store.
+func withoutEmpty(value any) any {
+	switch value := value.(type) {
+	case map[string]any:
+		fields := make(map[string]any, len(value))
+		for name, field := range value {
+			if !isEmpty(field) {
+				fields[name] = withoutEmpty(field)
+			}
+		}
+		return fields
+	case []any:
+		items := make([]any, len(value))
+		for i, item := range value {
+			items[i] = withoutEmpty(item)
+		}
+		return items
+	}
+	return value
+}
+
 // Drift returns the fields of live that others than clusterup set, with their manager, and
 // those of the outline that were removed or scaled to zero, without one. It has no values. Unlike a Plan, it
 // needs no permission to write, and relies on managedFields: who applies fields in
-// clusterup's name isn't found.
+// clusterup's name isn't found. Namespaces and definitions of others have no drift.
 func Drift(ctx context.Context, outline, live *unstructured.Unstructured, ignore func(kube.Ref) []string) ([]converge.Field, error) {
 	p := &Plan{options: &Options{Ignore: ignore}}
-	o := &object{Target: kube.Target{Ref: kube.RefOf(outline)}, body: outline}
+	o := &object{Target: kube.Target{Ref: kube.RefOf(outline)}, body: outline, isOutline: true}
+	if (o.IsNamespace() || o.IsCRD()) && live.GetLabels()[environmentLabel] == "" && ownFields(live) == nil {
+		return nil, nil
+	}
 	added, err := p.findAdditions(o, live)
 	if err != nil {
 		return nil, err
@@ -89,7 +109,8 @@ func Drift(ctx context.Context, outline, live *unstructured.Unstructured, ignore
 	if err != nil {
 		return nil, err
 	}
-	for _, f := range Differences(live, merge(live, sent.body)) {
+	stored, _ := withoutEmpty(sent.body.Object).(map[string]any)
+	for _, f := range Differences(live, merge(live, &unstructured.Unstructured{Object: stored})) {
 		if f.Manager == "" {
 			fields = append(fields, f)
 		}

@@ -3,6 +3,7 @@
 package apply
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -33,13 +34,17 @@ func managersOf(u *unstructured.Unstructured) []manager {
 	entries := u.GetManagedFields()
 	managers := make([]manager, 0, len(entries))
 	for _, entry := range entries {
-		fields := fieldset.NewSet()
-		if entry.FieldsV1 != nil {
-			_ = fields.FromJSON(entry.FieldsV1.GetRawReader()) // the API server has checked it
-		}
-		managers = append(managers, manager{entry, fields})
+		managers = append(managers, parseManager(entry))
 	}
 	return managers
+}
+
+func parseManager(entry metav1.ManagedFieldsEntry) manager {
+	fields := fieldset.NewSet()
+	if entry.FieldsV1 != nil {
+		_ = fields.FromJSON(entry.FieldsV1.GetRawReader()) // the API server has checked it
+	}
+	return manager{entry, fields}
 }
 
 // isOwn reports whether the entry is what clusterup has applied.
@@ -55,6 +60,17 @@ func ownFields(u *unstructured.Unstructured) *fieldset.Set {
 		}
 	}
 	return nil
+}
+
+// ownsSameFields reports whether clusterup owns the same fields of live and after. It doesn't matter who owns
+// a map or a list that programs fill.
+func ownsSameFields(o *object, live, after *unstructured.Unstructured) bool {
+	before, then := ownFields(live), ownFields(after)
+	if before == nil || then == nil {
+		return before == then
+	}
+	differing := before.Difference(then).Union(then.Difference(before))
+	return differing.Empty() || differing.Difference(withParents(setOf(findFilled(o, live)))).Empty()
 }
 
 // fieldsBelow returns the fields of set below one step into parent. It returns nil if set has
@@ -141,28 +157,76 @@ func owns(set *fieldset.Set, object any, path fieldpath.Path) bool {
 // isOverridden reports whether clusterup takes over the fields of a manager: its own, and
 // those of tools with which people edit objects.
 func isOverridden(manager string) bool {
-	return manager == kube.Manager || slices.ContainsFunc(overriddenPrefixes, func(prefix string) bool { return strings.HasPrefix(manager, prefix) })
+	return slices.Contains([]string{kube.Manager, "oc", "curl", "HTTPie", "dashboard", "headlamp"}, manager) ||
+		hasAnyPrefix(manager, "kubectl", "k9s", "Mozilla", "Lens", "Postman")
 }
 
-var overriddenPrefixes = []string{"kubectl", "k9s", "Mozilla"} //nolint:gochecknoglobals // a table
+// helm is the field manager of Helm's command line.
+const helm = "helm"
+
+// isInstaller reports whether a manager is a tool that applies manifests. An adoption takes all its fields.
+func isInstaller(manager string) bool {
+	return hasAnyPrefix(strings.ToLower(manager), helm, "kustomize-controller", "argocd-controller",
+		"argocd-application-controller", "terraform", "hashicorp", "pulumi", "deploy@")
+}
+
+func hasAnyPrefix(text string, prefixes ...string) bool {
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(text, prefix) })
+}
 
 // conflict is a field that another manager owns with another value.
 type conflict struct{ manager, field string }
 
-// conflictError returns an error for the conflicts with managers that aren't overridden; nil
-// if there are none.
-func conflictError(r kube.Ref, conflicts []conflict) error {
-	var fields []string
-	for _, c := range conflicts {
-		isLeft := c.manager == autoscaler && c.field == replicasField.String() // with an autoscaler, there is no conflict
-		if !isOverridden(c.manager) && !isLeft {
-			fields = append(fields, fmt.Sprintf("%s is managed by %q", c.field, c.manager))
+// locate returns the path of the field; nil if its manager doesn't own it in live.
+func (c conflict) locate(live *unstructured.Unstructured) fieldpath.Path {
+	var path fieldpath.Path
+	for _, m := range managersOf(live) {
+		for managed := range m.fields.All() {
+			if m.Manager == c.manager && managed.String() == "."+c.field {
+				path = resolvePath(managed, live.Object)
+			}
 		}
 	}
-	if len(fields) == 0 {
+	return path
+}
+
+// isDrift reports whether clusterup overrides the other manager.
+func (c conflict) isDrift(o *object, live *unstructured.Unstructured) bool {
+	switch {
+	case o.isAdopted, isOverridden(c.manager), findExtension(c.manager, c.field) != nil:
+		return true
+	case c.manager == autoscaler && c.field == replicasField.String(), c.manager == aggregator:
+		return true // while there is an autoscaler or an aggregation rule, the field isn't sent
+	}
+	path := c.locate(live)
+	if path == nil || o.IsCustom() && !isGuarded(o.Ref, path) {
+		return false
+	}
+	wanted, _ := path.In(o.body.Object)
+	found, _ := path.In(live.Object)
+	return isCollection(found) && isPartOf(wanted, found) // an addition to an atomic list, such as a rule of a Role
+}
+
+// conflictError returns an error for the conflicts that aren't drift; nil if there are none.
+func conflictError(o *object, live *unstructured.Unstructured, conflicts []conflict) error {
+	var texts, paths []string
+	for _, c := range conflicts {
+		if !c.isDrift(o, live) {
+			texts = append(texts, fmt.Sprintf("%s is managed by %q", c.field, c.manager))
+			paths = append(paths, cmp.Or(c.locate(live).String(), c.field))
+		}
+	}
+	if len(texts) == 0 {
 		return nil
 	}
-	return hint.With(fmt.Errorf("%s: %s", r, strings.Join(fields, ", ")), "list the field under `ignore:` in the add-on's addon.yaml, remove it from the manifest, or stop what manages it")
+	return hint.With(fmt.Errorf("%s: %s", o.Ref, strings.Join(texts, ", ")),
+		"%s, or remove the field from the manifest", adviseIgnore(o.Ref, paths))
+}
+
+// adviseIgnore says how to leave the fields at paths to other managers.
+func adviseIgnore(r kube.Ref, paths []string) string {
+	return fmt.Sprintf("add `ignore: [{object: %s/%s, fields: ['%s']}]` to the add-on's entry in spec.addons",
+		r.Kind, r.Name, strings.Join(paths, "', '"))
 }
 
 // conflictsIn returns the conflicts for which the API server refuses a server-side apply;
@@ -193,13 +257,18 @@ func (p *Plan) withIgnoredFields(ctx context.Context, o *object, live *unstructu
 	if _, isSet := replicasField.In(o.body.Object); isSet && p.isAutoscaled(ctx, live) {
 		paths, isAutoscaled = append(paths, replicasField), true
 	}
+	if o.body.Object["aggregationRule"] != nil {
+		paths = append(paths, rulesField)
+	}
 	ignored, err := p.ignoredFields(o.Ref)
 	paths = append(paths, ignored...)
-	if err != nil || len(paths) == 0 {
+	placeholders := findPlaceholders(o, live)
+	if err != nil || len(paths) == 0 && placeholders.Empty() {
 		return o, err
 	}
 	adapted := *o
-	adapted.body, adapted.isAutoscaled = o.body.DeepCopy(), isAutoscaled
+	adapted.body, adapted.isAutoscaled, adapted.ignored = o.body.DeepCopy(), isAutoscaled, ignored
+	adapted.body.Object, _ = without(adapted.body.Object, placeholders).(map[string]any)
 	own := ownFields(live)
 	for _, path := range paths {
 		_, _ = keepLive(adapted.body.Object, live.Object, own, path)
@@ -311,6 +380,9 @@ type scaleTarget struct{ namespace, kind, name string }
 
 // autoscaler is the manager that scales for a HorizontalPodAutoscaler.
 const autoscaler = "kube-controller-manager"
+
+// aggregator is the manager that fills the rules of a ClusterRole with an aggregation rule.
+const aggregator = "clusterrole-aggregation-controller"
 
 // isAutoscaled reports whether an autoscaler has set the replicas, not a person, and is still there. In doubt it is.
 func (p *Plan) isAutoscaled(ctx context.Context, live *unstructured.Unstructured) bool {

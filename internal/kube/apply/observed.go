@@ -148,6 +148,9 @@ func (o *Observed) beginPlan(server string, objects []*object, ignored func(kube
 			return err
 		}
 		parts := [][]byte{[]byte(wantedPurpose), body}
+		if one.isLoadedWhole {
+			parts = append(parts, []byte("loaded whole"))
+		}
 		if ignored != nil {
 			for _, field := range ignored(one.Ref) {
 				parts = append(parts, []byte(field))

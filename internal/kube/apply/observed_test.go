@@ -96,7 +96,7 @@ var happenings = map[string]struct {
 	"a value added":                 {happens: editing("ConfigMap", "v1", "settings", "somebody", `{"data":{"more":"x"},"metadata":{"annotations":{"a":"b"}}}`), want: "data.more: x ->  (somebody)"},
 	"a label changed":               {happens: editing("ConfigMap", "v1", "settings", "kubectl-edit", `{"metadata":{"labels":{"clusterup.dev/environment":"else"}}}`), want: "else -> test"},
 	"a label removed":               {happens: editing("ConfigMap", "v1", "settings", "kubectl-edit", `{"metadata":{"labels":null}}`), want: "-> test"},
-	"a label of others":             {happens: editing("Deployment", "apps/v1", "web", "somebody", `{"metadata":{"labels":{"team":"blue"}}}`), want: "metadata.labels.team: blue ->  (somebody)"},
+	"a label of others":             {happens: editing("Deployment", "apps/v1", "web", "somebody", `{"metadata":{"labels":{"team":"blue"}}}`)},
 	"an annotation of a controller": {happens: editing("Deployment", "apps/v1", "web", "kube-controller-manager", `{"metadata":{"annotations":{"a":"b"}}}`)},
 	"a list in another order":       {happens: editing("Deployment", "apps/v1", "web", "kubectl-edit", `{"spec":{"template":{"spec":{"containers":[{"name":"first","image":"x:1"},{"name":"web","image":"example.com/web:1.0","args":["serve","--now"],"ports":[{"containerPort":8080}],"resources":{"requests":{"cpu":"1","memory":"64Mi"}}}]}}}}`), want: "containers[name=first]: "},
 	"changed and changed back": {happens: func(t *testing.T, c *kube.Cluster, namespace string) {

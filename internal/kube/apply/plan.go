@@ -4,25 +4,21 @@
 // server-side apply.
 //
 // A Plan names every difference and the field manager that caused it, also fields that were
-// added to an object. Applying the plan changes nothing else.
+// added to an object. Applying the plan changes nothing else. Changes that adopt an object
+// of others, or that lose data, have a risk: the caller gets consent before it applies them.
 package apply
 
 import (
 	"context"
-	"encoding/base64"
-	"errors"
 	"fmt"
-	"sync"
+	"slices"
 
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	crd "clusterup.dev/clusterup/internal/addon/schema"
 	"clusterup.dev/clusterup/internal/converge"
-	"clusterup.dev/clusterup/internal/hint"
 	"clusterup.dev/clusterup/internal/kube"
 	"clusterup.dev/clusterup/internal/kube/ready"
 )
@@ -31,6 +27,9 @@ import (
 type Options struct {
 	// Refuse returns an error for a live object that must not be changed.
 	Refuse func(live *unstructured.Unstructured) error
+	// WasApplied reports whether the last complete run applied an object of this name. Then one that a person has
+	// replaced needs no adoption, although it has no mark of clusterup. Nil means none.
+	WasApplied func(context.Context, kube.Ref) (bool, error)
 	// Replace reports whether an object may be deleted and created again to change an
 	// immutable field. Nil allows none.
 	Replace func(kube.Ref) bool
@@ -44,6 +43,8 @@ type Options struct {
 	Ready ready.Options
 	// HaveRun says that Jobs which delete themselves have finished with these manifests.
 	HaveRun bool
+	// ListKept adds a notice for each field that a program filled in and that stays. Observed isn't used then.
+	ListKept bool
 	// Observed is what earlier runs observed. Planning and applying update it.
 	Observed *Observed
 }
@@ -73,6 +74,13 @@ type ObjectPlan struct {
 	force       bool                        // takes over fields of other managers
 	managers    []metav1.ManagedFieldsEntry // makes clusterup the owner of added fields; nil if there are none
 	guessed     bool                        // compared without the API server: it is compared again before it is applied
+
+	isProvided       bool     // Kubernetes created the live object with its namespace
+	awaitsDefinition bool     // the schema of its kind changes first, and with it perhaps its fields
+	loss             string   // what the change loses for good; "" if nothing
+	lostKeys         []string // the paths of the keys that an update loses
+	precondition     string   // the UID, and for a Secret a digest of the values that Fields mask
+	notices          []string // about an object that is used, or has fields that are kept
 }
 
 // Observed returns what planning and applying observed; nil without Options.Observed.
@@ -82,12 +90,19 @@ func (p *Plan) Observed() *Observed { return p.options.Observed }
 func (p *Plan) Changes() []converge.Change {
 	var changes []converge.Change
 	for _, o := range p.pending() {
-		changes = append(changes, converge.Change{
-			Subject: o.Ref.Subject(), Action: o.Action, Note: o.Note, Fields: o.Fields,
-			Precondition: o.Ref.UID, Unknown: o.guessed,
-		})
+		changes = append(changes, o.change())
 	}
 	return changes
+}
+
+// Notices returns a line for each namespace or CustomResourceDefinition of others that lacks something of its
+// manifest, and with Options.ListKept one for each field that is kept. They have no values.
+func (p *Plan) Notices() []string {
+	var notices []string
+	for _, o := range p.Objects {
+		notices = append(notices, o.notices...)
+	}
+	return notices
 }
 
 func (p *Plan) pending() []*ObjectPlan {
@@ -102,7 +117,8 @@ func (p *Plan) pending() []*ObjectPlan {
 
 // NewPlan compares objs with the cluster and changes nothing. The API server says, in a
 // dry-run, what an existing object would become, so its defaults are no difference. Fields
-// that others added are one, unless they belong to a controller of Kubernetes or are ignored.
+// that others added are one, unless a program filled them in where the manifest leaves room,
+// or they are ignored.
 //
 // If another manager owns a field with another value, NewPlan returns an error and the plan
 // with the difference; Apply refuses this plan.
@@ -110,6 +126,10 @@ func NewPlan(ctx context.Context, c *kube.Cluster, objs []*unstructured.Unstruct
 	objects, err := prepare(ctx, c, objs, options.Definitions)
 	if err != nil {
 		return nil, err
+	}
+	markLoadedSecrets(objects)
+	if options.ListKept {
+		options.Observed = nil
 	}
 	p := &Plan{Objects: make([]ObjectPlan, len(objects)), cluster: c, options: &options}
 	found, err := p.read(ctx, objects)
@@ -135,6 +155,9 @@ func NewPlan(ctx context.Context, c *kube.Cluster, objs []*unstructured.Unstruct
 		p.Objects[i], err = p.planObject(ctx, o, found[o.Key()], terminating[o.Namespace])
 		return err
 	})
+	if p.refused == nil {
+		p.refused = p.markAwaitingDefinitions(ctx)
+	}
 	if options.HaveRun {
 		p.omitFinished()
 	}
@@ -175,7 +198,7 @@ func (p *Plan) planObject(ctx context.Context, o *object, live *unstructured.Uns
 		if live == nil {
 			return one, nil
 		}
-		isCurrent, err := p.compare(ctx, &one, live)
+		isCurrent, err := p.planExisting(ctx, &one, live)
 		if isCurrent {
 			return one, err
 		}
@@ -184,6 +207,34 @@ func (p *Plan) planObject(ctx context.Context, o *object, live *unstructured.Uns
 		}
 	}
 	return ObjectPlan{Ref: o.Ref}, fmt.Errorf("%s changes too often to be compared: %w", o.Ref, converge.ErrStale)
+}
+
+// planExisting plans an object that exists. It reports false if live has changed since it was read.
+func (p *Plan) planExisting(
+	ctx context.Context, one *ObjectPlan, live *unstructured.Unstructured,
+) (isCurrent bool, err error) {
+	whose, err := p.findOwnership(ctx, one.wanted, live)
+	switch {
+	case err != nil:
+		return true, err
+	case whose == used:
+		one.Action = ""
+		if notice := describeUnapplied(one.wanted, live); notice != "" {
+			one.notices = []string{notice}
+		}
+		return true, nil
+	case whose == foreign:
+		one.wanted = one.wanted.adopted()
+	}
+	one.isProvided = whose == provided
+	isCurrent, err = p.compare(ctx, one, live)
+	if one.wanted.isAdopted {
+		one.Note = describeForeign(one.wanted, live)
+	}
+	if p.options.ListKept {
+		one.notices = describeKept(one.wanted, live)
+	}
+	return isCurrent, err
 }
 
 // compare compares an existing object. It reports false if live has changed since it was read.
@@ -198,6 +249,10 @@ func (p *Plan) compare(ctx context.Context, one *ObjectPlan, live *unstructured.
 	}
 	after, err := p.patch(ctx, one.sent, patchOptions{dryRun: true})
 	conflicts := conflictsIn(err)
+	if !one.wanted.isAdopted && slices.ContainsFunc(conflicts, func(c conflict) bool { return c.manager == helm }) {
+		one.wanted = one.wanted.adopted() // Helm still manages it, or does so again
+		return p.compare(ctx, one, live)
+	}
 	if len(conflicts) > 0 {
 		after, err = p.patch(ctx, one.sent, patchOptions{dryRun: true, force: true})
 	}
@@ -207,7 +262,7 @@ func (p *Plan) compare(ctx context.Context, one *ObjectPlan, live *unstructured.
 	if err == nil {
 		after, one.managers, err = p.withoutAdditions(ctx, one.wanted, live, after)
 	} else if apierrors.IsInvalid(err) {
-		after, one.managers, err = p.insteadOfAdditions(ctx, one.sent, live, err)
+		after, one.managers, err = p.insteadOfAdditions(ctx, one, live, err)
 	}
 	fields := immutableFields(one.Ref, err)
 	switch {
@@ -218,181 +273,20 @@ func (p *Plan) compare(ctx context.Context, one *ObjectPlan, live *unstructured.
 	case err != nil:
 		return true, p.planWithoutServer(ctx, one, live, err)
 	}
-	one.Fields, one.force = Differences(live, after), len(conflicts) > 0
-	before, then := ownFields(live), ownFields(after)
+	one.force = len(conflicts) > 0
+	one.setOutcome(live, after)
 	switch {
 	case len(one.Fields) > 0:
-	case before == then || before != nil && then != nil && before.Equals(then):
+	case ownsSameFields(one.wanted, live, after):
 		one.Action = ""
 		if one.sent.isAutoscaled { // until the autoscaler is removed, which doesn't change the object
 			break
 		}
 		p.options.Observed.record(one.wanted, live, one.sent == one.wanted)
-	case before == nil:
+	case ownFields(live) == nil:
 		one.Note = "take over its management"
 	default:
 		one.Note = "claim its fields again" // the values are right, but clusterup doesn't own them
 	}
-	return true, conflictError(one.Ref, conflicts)
-}
-
-// object is an object as the manifest wants it.
-type object struct {
-	kube.Target // where it is read; not served before its CustomResourceDefinition is applied
-	body        *unstructured.Unstructured
-	appliedAt   kube.Resource // not Target.Resource while its version isn't served
-	definition  *definition   // of its kind, if the set, or something before it, applies one
-	digest      string        // of the body and the rules for it; only with Options.Observed
-	isAsWanted  bool          // by what was observed
-
-	isAutoscaled bool // its replicas are those of the live object
-}
-
-// isVersionPending reports whether only other versions of its kind are served yet.
-func (o *object) isVersionPending() bool {
-	return o.Resource.IsServed() && o.Resource != o.appliedAt
-}
-
-// readTarget is where to read the object although its kind may not be served yet.
-func (o *object) readTarget() *kube.Target {
-	target := o.Target
-	if !target.Resource.IsServed() {
-		target.Resource = o.appliedAt
-	}
-	return &target
-}
-
-// definition is a CustomResourceDefinition that is applied before the objects of its kind.
-type definition struct {
-	body   *unstructured.Unstructured
-	served map[schema.GroupVersionKind]kube.Resource
-	parse  func() (*crd.Definition, error)
-}
-
-type definitions map[schema.GroupKind]*definition
-
-func (all definitions) add(body *unstructured.Unstructured) {
-	d := &definition{body: body, served: kube.ServedBy(body), parse: sync.OnceValues(func() (*crd.Definition, error) { return crd.ParseDefinition(body) })}
-	for kind := range d.served {
-		all[kind.GroupKind()] = d
-	}
-}
-
-// check checks an object whose kind the API server doesn't know yet, or in an old form.
-func (d *definition) check(o *object) error {
-	parsed, err := d.parse()
-	if err == nil {
-		err = parsed.Validate(o.body)
-	}
-	if err != nil {
-		return hint.With(fmt.Errorf("%s: %w", o.Ref, err), "correct the manifest, or its CustomResourceDefinition")
-	}
-	return nil
-}
-
-// prepare copies and checks objs, and finds where each is served.
-func prepare(ctx context.Context, c *kube.Cluster, objs, applied []*unstructured.Unstructured) ([]*object, error) {
-	objects, defined := make([]*object, 0, len(objs)), definitions{}
-	for _, body := range applied {
-		defined.add(body)
-	}
-	var wanted []schema.GroupVersionKind
-	seen := make(map[kube.Key]bool, len(objs))
-	var errs []error
-	for _, u := range objs {
-		o, err := normalize(u)
-		if err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", kube.RefOf(u), err))
-			continue
-		}
-		if seen[o.Key()] {
-			errs = append(errs, fmt.Errorf("%s is defined twice", o.Ref))
-		}
-		seen[o.Key()] = true
-		wanted = append(wanted, o.GVK())
-		if o.IsCRD() {
-			defined.add(o.body)
-		}
-		objects = append(objects, o)
-	}
-	served, err := c.LocateExactly(ctx, wanted)
-	if err != nil {
-		return nil, err
-	}
-	for _, o := range objects {
-		errs = append(errs, o.locate(served[o.GVK()], defined[o.GVK().GroupKind()]))
-	}
-	return objects, kube.Join(errs...)
-}
-
-// locate sets where the object is read and applied. served may be another version.
-func (o *object) locate(served kube.Resource, defined *definition) error {
-	o.definition, o.Resource, o.appliedAt = defined, served, served
-	isServed := served.Version == o.GVK().Version
-	if !isServed {
-		o.appliedAt = kube.Resource{}
-		if defined != nil {
-			o.appliedAt = defined.served[o.GVK()]
-		}
-	}
-	switch {
-	case !o.appliedAt.IsServed():
-		return hint.With(fmt.Errorf("%s: the cluster does not serve %s %s", o.Ref, o.APIVersion, o.Kind),
-			"check apiVersion and kind, add the CustomResourceDefinition, or list the add-on that defines it under needs")
-	case o.Name == "":
-		return fmt.Errorf("a %s has no name", o.Kind)
-	case o.appliedAt.Namespaced && o.Namespace == "":
-		return fmt.Errorf("%s has no namespace", o.Ref)
-	case !o.appliedAt.Namespaced && o.Namespace != "":
-		return fmt.Errorf("%s has a namespace, but %s is cluster-scoped", o.Ref, o.Kind)
-	case !isServed:
-		return defined.check(o)
-	}
-	return nil
-}
-
-// serverFields are the fields under metadata that only the API server sets.
-var serverFields = []string{"managedFields", "resourceVersion", "generation", "uid", "creationTimestamp", "selfLink"} //nolint:gochecknoglobals // a table
-
-// normalize copies u without what only the API server sets, and turns stringData into data
-// as the API server does: else the result would look like drift.
-func normalize(u *unstructured.Unstructured) (*object, error) {
-	body := u.DeepCopy()
-	delete(body.Object, "status")
-	for _, field := range serverFields {
-		unstructured.RemoveNestedField(body.Object, "metadata", field)
-	}
-	o := &object{Target: kube.Target{Ref: kube.RefOf(body), Labels: body.GetLabels()}, body: body}
-	if o.IsSecret() {
-		return o, encodeStringData(body.Object)
-	}
-	return o, nil
-}
-
-// encodeStringData also refuses values that the API server would repeat in its error.
-func encodeStringData(secret map[string]any) error {
-	data, _, err := unstructured.NestedNullCoercingStringMap(secret, "data") // null if a template adds no keys
-	if err != nil {
-		return errors.New("data is not a map of strings")
-	}
-	for name, value := range data {
-		if _, err := base64.StdEncoding.DecodeString(value); err != nil {
-			return fmt.Errorf("data[%q] is not base64", name)
-		}
-	}
-	plain, _, err := unstructured.NestedNullCoercingStringMap(secret, "stringData")
-	if err != nil {
-		return errors.New("stringData is not a map of strings")
-	}
-	if data == nil && len(plain) > 0 {
-		delete(secret, "data")
-	}
-	for name, value := range plain {
-		encoded := base64.StdEncoding.EncodeToString([]byte(value))
-		if err := unstructured.SetNestedField(secret, encoded, "data", name); err != nil {
-			return errors.New("data is not a map")
-		}
-	}
-	delete(secret, "stringData")
-	return nil
+	return true, conflictError(one.wanted, live, conflicts)
 }
