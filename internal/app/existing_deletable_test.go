@@ -3,6 +3,7 @@
 package app
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -14,6 +15,8 @@ import (
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/yaml"
+
+	"clusterup.dev/clusterup/internal/converge"
 )
 
 // What an attempt wanted to have and never got, because somebody else manages it, is
@@ -21,12 +24,21 @@ import (
 func neverOurs(t *testing.T, w *world) {
 	w.mustRun(t)
 	theirs := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "theirs"}, Data: map[string]string{"level": "theirs"}}
-	if _, err := w.client.CoreV1().ConfigMaps(w.namespace()).Create(t.Context(), theirs, metav1.CreateOptions{FieldManager: "helm"}); err != nil {
-		t.Fatal(err)
-	}
 	w.manifest(t, "demo", "theirs", configMap("theirs"))
-	if err := w.run(t, w.hold(t)); err == nil || !strings.Contains(err.Error(), `managed by "helm"`) {
-		t.Fatalf("error %v, want the conflict", err)
+	createMeanwhile := func(e converge.Event) {
+		if e.Step != stage || e.Kind != converge.Done {
+			return
+		}
+		options := metav1.CreateOptions{FieldManager: "kubectl-create"}
+		if _, err := w.client.CoreV1().ConfigMaps(w.namespace()).Create(t.Context(), theirs, options); err != nil {
+			t.Error(err)
+		}
+	}
+	if err := w.run(t, w.hold(t), createMeanwhile); !errors.Is(err, converge.ErrStale) {
+		t.Fatalf("error %v, want a stale plan", err)
+	}
+	if err := w.run(t, w.hold(t)); err == nil || !strings.Contains(err.Error(), "not adopting") {
+		t.Fatalf("error %v, want a refusal", err)
 	}
 	s := w.hold(t)
 	inventory, err := s.inventoryNow(t.Context())
@@ -74,7 +86,6 @@ func sharedDefinitions(t *testing.T, w *world) {
 		return err == nil
 	}
 	want := []string{
-		fmt.Sprintf("CustomResourceDefinition gauges.%s.example.com stays: kubectl-create manages it too", before),
 		fmt.Sprintf("CustomResourceDefinition gauges.%s.example.com stays: Gauge default/theirs is not of this environment and would go with it", used),
 	}
 	check := func(how, said string) {

@@ -218,7 +218,7 @@ func conflicted(t *testing.T, c *kube.Cluster) {
 	if err == nil || err.Error() != want {
 		t.Errorf("error %v, want %q", err, want)
 	}
-	if !strings.Contains(hint.Of(err), "`ignore:`") {
+	if !strings.Contains(hint.Of(err), "`ignore: [{object: ConfigMap/settings, fields: ['data.level']}]`") {
 		t.Errorf("hint %q", hint.Of(err))
 	}
 	if err := p.Apply(t.Context()); err == nil || err.Error() != want {
