@@ -201,6 +201,7 @@ func definitionsOfOthers(t *testing.T, c *kube.Cluster) {
 		if change.IsAdopting() || change.Loss != test.loss || change.IsDestructive() != (test.loss != "") {
 			t.Errorf("%s, own: %+v", name, change)
 		}
+		settled(t, c, definition("own-"+name, "v1.4.0", size, ""), ignoreOf("spec", "metadata.annotations")) // the hint
 		createAs(t, c, definition(name, test.release, test.fields, test.versions)[0], "kubectl", true)
 		objs := definition(name, "v1.4.0", size, "")
 		if !test.isUsed {

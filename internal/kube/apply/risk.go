@@ -34,6 +34,9 @@ func (o *ObjectPlan) change() converge.Change {
 	if len(o.lostKeys) > 0 {
 		change.Instead = "to keep the live values, " + adviseIgnore(o.Ref, o.lostKeys)
 	}
+	if o.loss != "" && o.Ref.IsCRD() {
+		change.Instead = "to keep the live definition, " + adviseIgnore(o.Ref, []string{"spec", "metadata.annotations"})
+	}
 	return change
 }
 
