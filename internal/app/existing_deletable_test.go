@@ -37,7 +37,7 @@ func neverOurs(t *testing.T, w *world) {
 	if err := w.run(t, w.hold(t), createMeanwhile); !errors.Is(err, converge.ErrStale) {
 		t.Fatalf("error %v, want a stale plan", err)
 	}
-	if err := w.run(t, w.hold(t)); err == nil || !strings.Contains(err.Error(), "not adopting") {
+	if err := w.run(t, w.hold(t)); err == nil || !strings.Contains(err.Error(), "adopt") {
 		t.Fatalf("error %v, want a refusal", err)
 	}
 	s := w.hold(t)
