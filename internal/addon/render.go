@@ -13,6 +13,7 @@ import (
 	"strings"
 	"text/template"
 
+	"clusterup.dev/clusterup/internal/addon/source"
 	"clusterup.dev/clusterup/internal/config/strictyaml"
 	"clusterup.dev/clusterup/internal/hint"
 	"clusterup.dev/clusterup/templates"
@@ -28,6 +29,18 @@ type Input struct {
 	Tokens      Tokens
 	Needed      []Object // of the add-ons that it needs: their CustomResourceDefinitions count
 	Places      bool     // keep what Object.Place needs, which takes memory
+
+	Seed       string // of a chart's random values, instead of the add-on's token; may be empty
+	Generation source.Generation
+	Trace      *Trace // Render fills it, unless it is nil
+}
+
+// Trace describes the render of a chart. It contains secrets.
+type Trace struct {
+	Digest    string          // of the chart's files
+	Values    map[string]any  // that the add-on and the environment set
+	Results   []source.Result // of random functions
+	HasLookup bool            // the chart looks up a Secret
 }
 
 // Render returns the objects of an add-on in the order in which they are applied, with

@@ -31,6 +31,9 @@ const (
 // chartSeed is the token of an add-on with a chart that the chart's random values are derived from.
 const chartSeed = "random"
 
+// SeedID returns the ID of the token that new random values of an add-on's chart are derived from.
+func SeedID(addon string) string { return addon + "/" + chartSeed }
+
 // Authority is the token EnvironmentCA.
 func Authority(environment string) secret.Spec {
 	return secret.Spec{Addon: Environment, Name: "ca", Kind: secret.CA, CommonName: environment + " CA", Intermediates: true}

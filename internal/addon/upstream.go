@@ -4,6 +4,7 @@ package addon
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -171,7 +172,8 @@ func (r *renderer) chart(dir string) ([]Object, error) {
 	if err != nil {
 		return nil, err
 	}
-	if pinned := r.Addon.Upstream.Digest; pinned != "" && pinned != digestOf(files) {
+	digest := digestOf(files)
+	if pinned := r.Addon.Upstream.Digest; pinned != "" && pinned != digest {
 		return nil, hint.With(r.Addon.errorf(field("source", "digest"), "the chart in %s/%s has been changed", r.Addon.Dir, dir), "restore it, or remove the digest")
 	}
 	c := source.Chart{
@@ -186,13 +188,17 @@ func (r *renderer) chart(dir string) ([]Object, error) {
 	if c.Values, err = r.chartValues(); err != nil {
 		return nil, err
 	}
-	seed, ok := r.Tokens.Secret(r.Addon.Name + "/" + chartSeed)
+	seed, ok := r.Tokens.Secret(SeedID(r.Addon.Name))
 	if !ok {
-		return nil, r.unknownToken(r.Addon.Name + "/" + chartSeed)
+		return nil, r.unknownToken(SeedID(r.Addon.Name))
 	}
 	c.Secret, _, c.IsFake = strings.Cut(seed.RevealString(), " ")
 	c.IsFake = c.IsFake || r.maskSecrets
+	c.Secret, c.Generation = cmp.Or(r.Seed, c.Secret), r.Generation
 	rendered, err := r.Addon.renderChart(c, false)
+	if r.Trace != nil && !r.maskSecrets {
+		*r.Trace = Trace{Digest: digest, Values: c.Values, Results: rendered.Results, HasLookup: rendered.HasLookup}
+	}
 	r.readSecret = r.readSecret || rendered.IsRandom
 	if err != nil {
 		return nil, err
@@ -248,7 +254,7 @@ func (u Upstream) isTemplate() bool { return path.Ext(u.Values) == ".gotmpl" }
 // With them charts restart pods: by the checksum of a Secret, or by a random text. Neither may
 // leave Secrets.
 func (r *renderer) hideSecrets(objects []Object) {
-	if !r.readSecret || r.maskSecrets {
+	if !r.readSecret || r.maskSecrets || r.Generation.IsProbe {
 		return
 	}
 	other := &renderer{Input: r.Input, maskSecrets: true}

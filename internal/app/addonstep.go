@@ -13,6 +13,7 @@ import (
 
 	"clusterup.dev/clusterup/internal/converge"
 	"clusterup.dev/clusterup/internal/deploy"
+	"clusterup.dev/clusterup/internal/generated"
 	"clusterup.dev/clusterup/internal/kube"
 	"clusterup.dev/clusterup/internal/kube/apply"
 	"clusterup.dev/clusterup/internal/kube/ready"
@@ -88,7 +89,11 @@ func (s *Session) apply(name string) converge.Step {
 			if err != nil {
 				return converge.Plan{}, err
 			}
-			changes := plan.Changes()
+			part, _, err := s.part(ctx, name)
+			if err != nil {
+				return converge.Plan{}, err
+			}
+			changes := generated.MarkAdoptions(plan.Changes(), part)
 			if err := s.markDowngrades(ctx, name, changes); err != nil {
 				return converge.Plan{}, err
 			}

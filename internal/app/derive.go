@@ -10,6 +10,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"clusterup.dev/clusterup/internal/generated"
 	"clusterup.dev/clusterup/internal/kube"
 	"clusterup.dev/clusterup/internal/release"
 )
@@ -17,6 +18,7 @@ import (
 // derived replaces the tokens of an earlier release by the current ones: see
 // docs/adr/0012. If no token has changed, the result is that release.
 type derived struct {
+	charts  *generated.Update              // has the random values of charts
 	halves  [][]byte                       // the secret halves of the current tokens
 	today   later[map[kube.Ref]tokenValue] // from the add-on folders; empty if they don't render
 	current later[map[kube.Ref]tokenValue] // from the current release, which may be older
@@ -45,10 +47,18 @@ func valuesIn(r *release.Release) map[kube.Ref]tokenValue {
 // a warning for each value that may contain an outdated token.
 func (d derived) parts(ctx context.Context, old *release.Release) (parts []release.Part, changed bool, warnings []string, err error) {
 	for _, part := range old.Parts {
+		part, isRestored, err := d.charts.Restore(ctx, part)
+		if err != nil {
+			return nil, false, nil, err
+		}
+		changed = changed || isRestored
 		part.Objects = slices.Clone(part.Objects)
 		for i, o := range part.Objects {
 			ref := release.RefOf(part.Addon, o)
 			for _, key := range part.Tokens[ref] {
+				if d.charts.IsFromChart(o, key) {
+					continue
+				}
 				now, known, err := d.value(ctx, ref, key)
 				if err != nil {
 					return nil, false, nil, err

@@ -70,6 +70,7 @@ func (s *Session) forgetTokens() {
 		return s.withPodKeys(made), s.lockFile.addTokens(made)
 	})
 	s.stored = memo(s.loadStored)
+	s.generatedValues = s.openGeneratedValues()
 	s.rendered = memo(s.wanted)
 	s.renderedWithFakeSecrets = memo(s.renderWithFakeSecrets)
 	s.previewed = memo(s.renderPreview)

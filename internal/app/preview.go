@@ -10,6 +10,7 @@ import (
 
 	"clusterup.dev/clusterup/internal/addon"
 	"clusterup.dev/clusterup/internal/converge"
+	"clusterup.dev/clusterup/internal/generated"
 	"clusterup.dev/clusterup/internal/kube"
 	"clusterup.dev/clusterup/internal/kube/apply"
 	"clusterup.dev/clusterup/internal/release"
@@ -20,6 +21,7 @@ import (
 type preview struct {
 	tokens  *secret.Set // with a sample of each that is missing
 	parts   []release.Part
+	update  *generated.Update
 	unknown map[converge.Ref][]string // by object: the fields that depend on a missing token
 	after   string                    // the step that creates it
 	// unchanged are, by add-on, the objects that depend on an output whose last value is known.
@@ -51,24 +53,28 @@ func (s *Session) renderPreview(ctx context.Context) (preview, error) {
 			others = others.With(spec, secret.NewString(value.RevealString()+"x"), "")
 		}
 	}
-	one, err := s.render(sampled, s.site())
+	first, err := s.renderKept(ctx, sampled)
 	if err != nil {
 		return preview{}, err
 	}
-	other, err := s.render(others, s.site())
+	second, err := s.renderKept(ctx, others)
 	if err != nil {
 		return preview{}, err
 	}
-	fake, err := s.render(sampled.WithFakeSecrets("twice"), s.site())
+	fake, err := s.renderFake(first, false)
 	if err != nil {
 		return preview{}, err
 	}
 	p := preview{tokens: sampled, after: s.rendersAfter(), unknown: map[converge.Ref][]string{}, unchanged: map[string][]converge.Ref{}}
+	one, other := first.sets, second.sets
+	p.update = first.update
 	for i, c := range s.addons {
 		if err := addon.CheckSecrets(one[i], fake[i]); err != nil {
 			return preview{}, err // a plan would show a token that exists
 		}
-		p.parts = append(p.parts, c.part(one[i]))
+		part := c.part(one[i])
+		part.Tokens = tokenKeys(c.Name, one[i], fake[i], sampled)
+		p.parts = append(p.parts, part)
 		for j, o := range one[i][:min(len(one[i]), len(other[i]))] {
 			subject := kube.RefOf(o.Unstructured).Subject()
 			for _, field := range apply.Differences(o.Unstructured, other[i][j].Unstructured) {

@@ -47,7 +47,7 @@ func (s *Session) makeTokens() converge.Step {
 // immutable. It records the attempt before anything is applied, so that the objects of a
 // killed run are known.
 func (s *Session) stage() converge.Step {
-	return converge.Step{
+	return s.withGeneratedValues(converge.Step{
 		Name: stage,
 		Plan: func(ctx context.Context) (converge.Plan, error) {
 			want, err := s.rendered(ctx)
@@ -80,7 +80,7 @@ func (s *Session) stage() converge.Step {
 			return p, nil
 		},
 		PlanDestroy: s.planNoRelease,
-	}
+	})
 }
 
 func (s *Session) stageRelease(ctx context.Context, isDamaged bool) error {
@@ -90,6 +90,9 @@ func (s *Session) stageRelease(ctx context.Context, isDamaged bool) error {
 	}
 	library, err := s.library(ctx)
 	if err != nil {
+		return err
+	}
+	if err := s.saveGeneratedValues(ctx); err != nil {
 		return err
 	}
 	if err := library.Stage(ctx, want); err != nil {

@@ -43,6 +43,11 @@ func (a *App) render(tokens *secret.Set, site addon.Site) ([][]addon.Object, err
 
 // renderAll renders every add-on. in has what they share.
 func (a *App) renderAll(in addon.Input) ([][]addon.Object, error) {
+	return a.renderEach(in, addon.Render)
+}
+
+// renderEach is renderAll with another function in place of addon.Render.
+func (a *App) renderEach(in addon.Input, render func(addon.Input) ([]addon.Object, error)) ([][]addon.Object, error) {
 	in.Environment, in.Images = a.Name(), a.env.Spec.Images
 	sets := make([][]addon.Object, 0, len(a.addons))
 	rendered, addons := make(map[string][]addon.Object), make([]drift.Watched, 0, len(a.addons))
@@ -54,7 +59,7 @@ func (a *App) renderAll(in addon.Input) ([][]addon.Object, error) {
 			in.Needed = append(in.Needed, rendered[needed.Name]...)
 		}
 		order, needs = append(order, i), append(needs, len(dependencies))
-		objects, err := addon.Render(in)
+		objects, err := render(in)
 		if err != nil {
 			return nil, err
 		}
@@ -90,14 +95,11 @@ func (s *Session) sufficientTokens(ctx context.Context) (*secret.Set, error) {
 // wanted renders the release. Every add-on is rendered twice with different secrets, to
 // find secrets outside of Secrets.
 func (s *Session) wanted(ctx context.Context) (*release.Release, error) {
-	tokens, err := s.sufficientTokens(ctx)
+	kept, err := s.keptRender(ctx)
 	if err != nil {
 		return nil, err
 	}
-	sets, err := s.render(tokens, s.site())
-	if err != nil {
-		return nil, err
-	}
+	sets, tokens := kept.sets, kept.tokens
 	others, err := s.renderedWithFakeSecrets(ctx)
 	if err != nil {
 		return nil, err
@@ -118,11 +120,11 @@ func (s *Session) wanted(ctx context.Context) (*release.Release, error) {
 // renderWithFakeSecrets renders every add-on without the environment's secrets and with the
 // places of fields, so that lint findings can be shown.
 func (s *Session) renderWithFakeSecrets(ctx context.Context) ([][]addon.Object, error) {
-	tokens, err := s.sufficientTokens(ctx)
+	kept, err := s.keptRender(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return s.renderAll(addon.Input{Tokens: tokens.WithFakeSecrets("twice"), Site: s.site(), Places: true})
+	return s.renderFake(kept, true)
 }
 
 // part is the add-on's part of a release.

@@ -49,7 +49,8 @@ func (s *Session) Rollback(ctx context.Context, name string) error {
 		s.say("%s", line)
 	}
 	if s.pinned != old {
-		s.say("tokens were rotated since release %s: it is applied with the current ones, as %s", Short(old.Digest), Short(s.pinned.Digest))
+		s.say("secrets have changed since release %s: it is applied with those in use, as %s",
+			Short(old.Digest), Short(s.pinned.Digest))
 	}
 	if wanted, err := own(ctx); err == nil && wanted.Digest == s.pinned.Digest {
 		s.pin = release.Pin{} // the environment's file requests it
@@ -129,7 +130,12 @@ func (s *Session) tokenValues(ctx context.Context, own later[*release.Release]) 
 	if err != nil {
 		return derived{}, err
 	}
+	update, err := s.rollbackUpdate(ctx)
+	if err != nil {
+		return derived{}, err
+	}
 	return derived{
+		charts: update,
 		halves: halves(tokens.Set),
 		today: memo(func(ctx context.Context) (map[kube.Ref]tokenValue, error) {
 			if _, err := s.tokens(ctx); errors.Is(err, converge.ErrNotYet) {

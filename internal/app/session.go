@@ -37,6 +37,7 @@ type Session struct {
 	signing // of everything in the bucket
 	keyring // of the operators
 	tokenSource
+	generatedValues
 	releases      // what is applied
 	pinnedRelease // of a rollback, applied instead
 	services      // what hooks opened

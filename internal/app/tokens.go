@@ -75,15 +75,68 @@ func (s *Session) SetToken(ctx context.Context, id string, read func() ([]byte, 
 	}
 	value := secret.NewValue(bytes.TrimRight(text, "\r\n"))
 	defer value.Wipe()
+	return s.storeToken(ctx, id, func(ctx context.Context) error { return s.keeper.Set(ctx, spec, value) })
+}
+
+// RotateSecret generates the next generation of an add-on's token, and returns its number. It refuses kinds whose
+// rotation takes more than one run.
+func (s *Session) RotateSecret(ctx context.Context, id string) (generation int, err error) {
+	spec, err := addonToken(s.specs, id)
+	switch {
+	case err != nil:
+		return 0, err
+	case spec.Kind == secret.Given:
+		return 0, hint.With(fmt.Errorf("clusterup doesn't generate token %s", id),
+			"set it with `clusterup secret set %s %s`", s.Name(), id)
+	case spec.Addon == consulOwner:
+		return 0, hint.With(fmt.Errorf("token %s belongs to Consul", id), "see `clusterup consul rotate --help`")
+	case spec.Kind == secret.CA:
+		return 0, hint.With(fmt.Errorf("token %s is a CA, which its certificates depend on", id),
+			`see "To renew a token" in docs/addons.md`)
+	}
+	return s.storeToken(ctx, id, func(ctx context.Context) error { return s.keeper.Rotate(ctx, spec) })
+}
+
+// CopyToken gives an add-on's token the value of a stored one, and returns the number of its new generation.
+func (s *Session) CopyToken(ctx context.Context, from, id string) (generation int, err error) {
+	spec, err := addonToken(s.specs, id)
+	switch {
+	case err != nil:
+		return 0, err
+	case spec.Kind == secret.Seed:
+		return 0, hint.With(fmt.Errorf("token %s needs no copy", id), "a renamed add-on keeps the values of its chart")
+	case slices.ContainsFunc(s.specs, func(other secret.Spec) bool { return other.ID() == from }):
+		return 0, hint.With(fmt.Errorf("%s still has token %s", s.Name(), from), "rename it in addon.yaml first")
+	}
+	return s.storeToken(ctx, id, func(ctx context.Context) error { return s.keeper.Copy(ctx, from, spec) })
+}
+
+// addonToken finds a token that doesn't belong to the environment itself.
+func addonToken(specs []secret.Spec, id string) (secret.Spec, error) {
+	var known []string
+	for _, spec := range specs {
+		if spec.Addon == addon.Environment {
+			continue
+		}
+		if spec.ID() == id {
+			return spec, nil
+		}
+		known = append(known, spec.ID())
+	}
+	return secret.Spec{}, hint.With(fmt.Errorf("no add-on has a token %q", id), "%s", strictyaml.Nearest(id, known))
+}
+
+// storeToken calls write as a run of the history, and returns the newest generation of the token.
+func (s *Session) storeToken(ctx context.Context, id string, write func(context.Context) error) (int, error) {
 	if err := s.saveSigningKey(ctx); err != nil {
 		return 0, err
 	}
-	if err := s.Recorded(ctx, func(ctx context.Context) error { return s.keeper.Set(ctx, spec, value) }); err != nil {
+	if err := s.Recorded(ctx, write); err != nil {
 		return 0, err
 	}
 	s.forgetTokens()
 	tokens, err := s.existingTokens(ctx) // which adds it to the lock file
-	generation, _ = tokens.Generation(id)
+	generation, _ := tokens.Generation(id)
 	return generation, err
 }
 

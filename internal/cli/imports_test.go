@@ -25,7 +25,7 @@ var layers = [][]string{ //nolint:gochecknoglobals // a table
 	{"internal/secret"},
 	{"internal/terraform", "internal/config", "internal/addon"},
 	{"internal/release", "internal/snapshot", "internal/kube", "internal/localcluster"},
-	{"internal/checkout", "internal/hook", "internal/deploy"},
+	{"internal/checkout", "internal/generated", "internal/hook", "internal/deploy"},
 	{"internal/hook/consul", "internal/hook/dns", "internal/hook/drift", "internal/hook/ingress", "internal/hook/vault"},
 	{"internal/app"},
 	{"internal/cli"},

@@ -223,6 +223,9 @@ func (i Inventory) HasReady(part Part) bool {
 	return err == nil && entry.Objects == i.current[part.Addon].Objects
 }
 
+// Digests returns the current release, if there is one, and those that were attempted since, the oldest first.
+func (i Inventory) Digests() []string { return slices.Clone(i.digests) }
+
 // Knows reports whether the release is current or was attempted since.
 func (i Inventory) Knows(digest string) bool { return slices.Contains(i.digests, digest) }
 

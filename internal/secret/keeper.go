@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -269,6 +270,55 @@ func (k *Keeper) LoadStored(ctx context.Context, specs []Spec) (*Set, []Spec, er
 	return set, missing, err
 }
 
+// LoadAll reads the newest generation of every stored token, also of those that no add-on has any more.
+func (k *Keeper) LoadAll(ctx context.Context) (*Set, error) {
+	all, err := k.list(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var specs []Spec
+	for id, g := range all {
+		if addon, name, _ := strings.Cut(id, "/"); g.newest > 0 {
+			specs = append(specs, Spec{Addon: addon, Name: name})
+		}
+	}
+	return k.readAll(ctx, specs, all)
+}
+
+// Copy stores the value of the token with the ID from as the next generation of another one. It returns an error if
+// from isn't stored or has another kind. The caller holds the run lock.
+func (k *Keeper) Copy(ctx context.Context, from string, to Spec) error {
+	all, err := k.list(ctx)
+	if err == nil {
+		err = k.checkOperator()
+	}
+	if err != nil {
+		return err
+	}
+	if all[from].newest == 0 {
+		return hint.With(fmt.Errorf("the bucket has no token %q", from),
+			"it has %s", strings.Join(slices.Sorted(maps.Keys(all)), ", "))
+	}
+	addon, name, _ := strings.Cut(from, "/")
+	t, err := k.read(ctx, Spec{Addon: addon, Name: name, Kind: to.Kind}, all[from].newest)
+	if err != nil {
+		return err
+	}
+	defer t.secret.Wipe()
+	t.spec = to
+	if to.Kind == Cert {
+		addon, name, _ := strings.Cut(to.CA, "/")
+		issuers, missing, err := k.LoadStored(ctx, []Spec{{Addon: addon, Name: name, Kind: CA}})
+		if err != nil {
+			return err
+		}
+		if len(missing) > 0 || issuers.With(to, t.secret, t.public).Issuer(to.ID()) == 0 {
+			return hint.With(fmt.Errorf("token %s was not issued by %s", from, to.CA), "copy its CA first")
+		}
+	}
+	return k.store(ctx, t, all[to.ID()].newest+1)
+}
+
 func (k *Keeper) readAll(ctx context.Context, specs []Spec, all map[string]generations) (*Set, error) {
 	tokens := make([]token, len(specs))
 	err := store.ForEach(ctx, specs, func(ctx context.Context, i int, s Spec) (err error) {
@@ -373,7 +423,7 @@ func (t token) seal(to []Recipient) ([]byte, error) {
 	return Seal(plain, to)
 }
 
-// read opens one generation of a token and checks that it is what spec requests.
+// read opens one generation of a token and checks that it is what spec requests; without a kind, any will do.
 func (k *Keeper) read(ctx context.Context, spec Spec, generation int) (token, error) {
 	key := keyOf(spec.ID(), generation)
 	sealed, _, err := k.Bucket.Get(ctx, key)
@@ -396,11 +446,12 @@ func (k *Keeper) read(ctx context.Context, spec Spec, generation int) (token, er
 	switch {
 	case s.ID != spec.ID():
 		return token{}, fmt.Errorf("%s holds the token %s", key, s.ID)
-	case s.Kind != spec.Kind:
+	case spec.Kind != "" && s.Kind != spec.Kind:
 		return token{}, fmt.Errorf("token %s is stored as a %s, and has to be a %s", spec.ID(), s.Kind, spec.Kind)
 	case s.Secret == "":
 		return token{}, fmt.Errorf("token %s (%s) is empty", spec.ID(), key)
 	}
+	spec.Kind = s.Kind
 	return token{spec: spec, secret: NewString(s.Secret), public: s.Public, number: generation}, nil
 }
 

@@ -45,6 +45,8 @@ type Chart struct {
 	APIs      []string // API versions that the cluster serves beside those of Kubernetes
 	Secret    string   // that random values are derived from; a placeholder begins with <
 	IsFake    bool     // other random values, with the same certificates
+
+	Generation Generation
 }
 
 // Document is what one file of the chart renders to: YAML or white space.
@@ -61,6 +63,8 @@ var discardLog = sync.OnceFunc(func() { log.SetOutput(io.Discard) })
 type Rendered struct {
 	Documents []Document
 	IsRandom  bool     // it calls functions whose results depend on Chart.Secret
+	Results   []Result // of these calls
+	HasLookup bool     // it looks up a Secret
 	Timed     []string // functions that it calls and whose results depend on the time
 }
 
@@ -74,7 +78,9 @@ func (c Chart) Render(isSecond bool) (r Rendered, err error) {
 		}
 	}()
 	f := &funcs{random: random{secret: c.Secret, isFake: c.IsFake, keys: make(map[string]crypto.Signer)}, isSecond: isSecond, timed: make(map[string]bool)}
+	f.Generation = c.Generation
 	r.Documents, err = c.render(f)
+	r.Results, r.HasLookup = f.results, f.hasLookup
 	r.IsRandom, r.Timed = f.isUsed, slices.Sorted(maps.Keys(f.timed))
 	return r, err
 }

@@ -17,8 +17,9 @@ import (
 // cluster.
 type funcs struct {
 	random
-	isSecond bool            // then it is another time
-	timed    map[string]bool // functions that read the clock
+	isSecond  bool            // then it is another time
+	timed     map[string]bool // functions that read the clock
+	hasLookup bool            // of a Secret
 }
 
 func (f *funcs) funcMap() template.FuncMap {
@@ -34,8 +35,21 @@ func (f *funcs) funcMap() template.FuncMap {
 		return certificate{string(c), string(k)}, nil
 	}
 	all["encryptAES"] = func(...any) (string, error) { return "", errors.New("clusterup doesn't support it") }
-	all["lookup"] = func(_, _, _, _ string) map[string]any { return map[string]any{} }
+	all["lookup"] = f.lookup
 	return all
+}
+
+// lookup finds only Generation.Secrets.
+func (f *funcs) lookup(_, kind, namespace, name string) map[string]any {
+	f.hasLookup = f.hasLookup || kind == "Secret"
+	data, ok := f.Secrets[namespace+"/"+name]
+	if !ok || kind != "Secret" {
+		return map[string]any{}
+	}
+	return map[string]any{
+		"apiVersion": "v1", "kind": kind, "data": maps.Clone(data),
+		"metadata": map[string]any{"namespace": namespace, "name": name},
+	}
 }
 
 // SortedFuncs replaces sprig's functions that return the keys and values of a map in

@@ -32,13 +32,16 @@ import (
 )
 
 // random replaces the random functions of charts. A result depends on the secret, on the
-// template file and on the earlier calls in that file, so that every render has the same one.
+// template file and on the earlier calls in that file, unless Generation has one for the call.
 type random struct {
 	secret string // a placeholder begins with "<": then there are no keys and certificates
 	isFake bool   // changes all results but certificates
 	files  []templateFile
 	keys   map[string]crypto.Signer // by the PEM that templates have
 	isUsed bool
+
+	Generation
+	results []Result
 }
 
 // templateFile counts the calls in a template file. Files can include each other.
@@ -76,25 +79,33 @@ func (r *random) funcMap() template.FuncMap {
 			return ""
 		},
 		"randBytes": func(n int) string {
-			return base64.StdEncoding.EncodeToString(read(r.stream(r.call("randBytes", n)), n))
+			call := r.call("randBytes", n)
+			return r.text(call, base64.StdEncoding.EncodeToString(read(r.stream(call), n)))
 		},
 		"uuidv4": func() (string, error) {
-			id, err := uuid.NewRandomFromReader(r.stream(r.call("uuidv4")))
-			return id.String(), err
+			call := r.call("uuidv4")
+			id, err := uuid.NewRandomFromReader(r.stream(call))
+			return r.text(call, id.String()), err
 		},
 		"randInt": func(low, high int) (int, error) {
 			if low >= high {
 				return 0, fmt.Errorf("%d is not below %d", low, high)
 			}
-			return low + below(r.stream(r.call("randInt")), high-low), nil
+			call := r.call("randInt")
+			number := low + below(r.stream(call), high-low)
+			if kept, err := strconv.Atoi(r.text(call, strconv.Itoa(number))); err == nil && low <= kept && kept < high {
+				return kept, nil
+			}
+			return number, nil
 		},
 		"shuffle": func(text string) string {
-			runes, stream := []rune(text), r.stream(r.call("shuffle"))
+			call := r.call("shuffle")
+			runes, stream := []rune(text), r.stream(call)
 			for i := range runes {
 				j := below(stream, i+1)
 				runes[i], runes[j] = runes[j], runes[i]
 			}
-			return string(runes)
+			return r.text(call, string(runes))
 		},
 		"bcrypt": r.bcrypt,
 		"htpasswd": func(user, password string) (string, error) {
@@ -117,15 +128,19 @@ func (r *random) funcMap() template.FuncMap {
 		all[name], all[name+"WithKey"] = function, function
 	}
 	for name, alphabet := range map[string]string{"randAlphaNum": letters + digits, "randAlpha": letters, "randNumeric": digits, "randAscii": letters + digits + symbols} {
+		if r.IsProbe {
+			alphabet = strings.TrimSuffix(alphabet, symbols) // which could break the YAML around them
+		}
 		all[name] = func(n int) string {
-			text, stream := make([]byte, min(max(0, n), 1<<20)), r.stream(r.call(name, n))
+			call := r.call(name, n)
+			text, stream := make([]byte, min(max(0, n), 1<<20)), r.stream(call)
 			for i := range text {
 				text[i] = alphabet[below(stream, len(alphabet))]
 			}
 			if mark := "random"; r.isPlaceholder() && alphabet != digits && n > 2*len(mark) {
 				copy(text, mark)
 			}
-			return string(text)
+			return r.text(call, string(text))
 		}
 	}
 	return all
@@ -142,7 +157,13 @@ func (r *random) call(arguments ...any) string {
 
 // stream returns the random bytes of a call.
 func (r *random) stream(call string) io.Reader {
-	return stream(r.secret, strconv.FormatBool(r.isFake), call)
+	switch {
+	case r.isFake:
+		return stream(r.secret, "true", call)
+	case r.IsProbe:
+		return stream("probe")
+	}
+	return stream(r.secret+r.Salt, "false", call)
 }
 
 func stream(parts ...string) io.Reader {
@@ -169,8 +190,16 @@ func (r *random) bcrypt(password string) (string, error) {
 	if r.isPlaceholder() {
 		return fmt.Sprintf("<bcrypt %x>", salt), nil
 	}
-	hash, err := bcrypt.GenerateFromPasswordSalt([]byte(password), salt, bcrypt.DefaultCost)
-	return string(hash), err
+	id := r.call("hash") // the same for another password
+	hash := []byte(r.Kept[id])
+	if r.isFake || !isHashOf(hash, password) {
+		var err error
+		if hash, err = bcrypt.GenerateFromPasswordSalt([]byte(password), salt, bcrypt.DefaultCost); err != nil {
+			return "", err
+		}
+	}
+	r.record(Result{ID: id, Kind: Hash, Text: string(hash)})
+	return string(hash), nil
 }
 
 // privateKeys has the keys of this process by their secrets: an RSA key takes 0.2 s to generate.
@@ -182,9 +211,13 @@ func (r *random) newKey(call, kind string) (crypto.Signer, string, error) {
 	if r.isPlaceholder() {
 		return nil, map[bool]string{false: "<private key>", true: "<another private key>"}[r.isFake], nil
 	}
-	secret := read(stream(r.secret, "key", kind, call), sha256.Size)
+	secret := read(stream(r.secret+r.Salt, "key", kind, call), sha256.Size)
 	known, ok := privateKeys.Load(string(secret))
-	if !ok {
+	kept, err := r.parseKey(r.Kept[KeyID(call)])
+	isKept := err == nil
+	if isKept {
+		known = kept
+	} else if !ok {
 		var err error
 		switch bits := map[string]int{"": 4096, "rsa": 4096, forCertificate: 2048}[kind]; {
 		case bits > 0:
@@ -211,7 +244,11 @@ func (r *random) newKey(call, kind string) (crypto.Signer, string, error) {
 		block.Bytes = read(r.stream(call), len(block.Bytes))
 	}
 	text := string(pem.EncodeToMemory(block))
+	if isKept && !r.isFake {
+		text = r.Kept[KeyID(call)] // in its own encoding
+	}
 	r.keys[text] = key
+	r.record(Result{ID: KeyID(call), Kind: PrivateKey, Text: text})
 	return key, text, err
 }
 
@@ -228,7 +265,7 @@ func (r *random) issue(name string, ips, dns []any, by *certificate, given []str
 			return certificate{}, err
 		}
 	}
-	serial := read(stream(r.secret, "serial", call, fmt.Sprint(ips, dns)), 16) // another one for other names
+	serial := read(stream(r.secret+r.Salt, "serial", call, fmt.Sprint(ips, dns)), 16) // another one for other names
 	template := &x509.Certificate{
 		SerialNumber: new(big.Int).SetBytes(serial), Subject: pkix.Name{CommonName: name}, NotBefore: notBefore, NotAfter: notAfter,
 		KeyUsage:    x509.KeyUsageDigitalSignature | x509.KeyUsageKeyEncipherment,
@@ -244,19 +281,17 @@ func (r *random) issue(name string, ips, dns []any, by *certificate, given []str
 	for _, domain := range dns {
 		template.DNSNames = append(template.DNSNames, fmt.Sprint(domain))
 	}
+	result := Result{ID: call, Kind: Certificate}
 	parent, signer := template, key
 	switch {
 	case by == nil:
-		template.IsCA = true
+		template.IsCA, result.Kind = true, Authority
 		template.KeyUsage |= x509.KeyUsageCertSign
 	case by.Cert != "":
-		block, _ := pem.Decode([]byte(by.Cert))
-		if block == nil {
+		if parent = parseCertificate(by.Cert); parent == nil {
 			return certificate{}, errors.New("the CA is not a certificate")
 		}
-		if parent, err = x509.ParseCertificate(block.Bytes); err != nil {
-			return certificate{}, err
-		}
+		result.Issuer = r.idOf(by.Cert)
 		if signer, err = r.parseKey(by.Key); r.isFake && r.keys[by.Key] == nil {
 			signer, parent.PublicKey, err = key, nil, nil // the CA's key isn't the real one
 		}
@@ -264,8 +299,20 @@ func (r *random) issue(name string, ips, dns []any, by *certificate, given []str
 			return certificate{}, err
 		}
 	}
+	if kept := parseCertificate(r.Kept[call]); kept != nil && canKeep(kept, template, parent) {
+		result.Text, result.LacksKey = r.Kept[call], !isKeyOf(kept, key)
+		if !result.LacksKey || template.IsCA && len(given) == 0 { // most charts discard the key of their CA
+			r.record(result)
+			return certificate{result.Text, text}, nil
+		}
+	}
+	if result.LacksKey = result.Issuer != "" && !isKeyOf(parent, signer); result.LacksKey {
+		parent.PublicKey = nil
+	}
 	der, err := x509.CreateCertificate(nil, template, parent, key.Public(), signer)
-	return certificate{string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})), text}, err
+	result.Text = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
+	r.record(result)
+	return certificate{result.Text, text}, err
 }
 
 func (r *random) parseKey(text string) (crypto.Signer, error) {
