@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"path"
 	"regexp"
 	"slices"
 	"sync"
@@ -20,6 +21,7 @@ import (
 	"clusterup.dev/clusterup/internal/addon/schema"
 	"clusterup.dev/clusterup/internal/config/strictyaml"
 	"clusterup.dev/clusterup/internal/hint"
+	"clusterup.dev/clusterup/internal/secret/unresolved"
 )
 
 // The type of addon.yaml.
@@ -130,6 +132,9 @@ func Load(files fs.FS, dir string) (*Addon, error) {
 		return nil, fmt.Errorf("reading add-on %s: %w", dir, err)
 	}
 	a := &Addon{Dir: dir, files: files}
+	if err := unresolved.CheckFile(data); err != nil {
+		return nil, (&Addon{Name: path.Base(dir)}).refuseUnresolved(dir+"/"+MetadataFile, err)
+	}
 	if a.document, err = strictyaml.Decode(dir+"/"+MetadataFile, data, a); err != nil {
 		return nil, err
 	}

@@ -49,7 +49,8 @@ func (a *Addon) check() error {
 		}
 	}
 	a.Patterns(func(pattern string, path []any) { errs = append(errs, a.checkPattern(pattern, path)) })
-	return errors.Join(a.checkNeeds(), a.checkImages(), a.checkTokens(), a.checkFields(), errors.Join(errs...), a.checkUpstream())
+	return errors.Join(a.checkNeeds(), a.checkImages(), a.checkTokens(), a.checkFields(), errors.Join(errs...),
+		a.checkUpstream(), a.checkUnresolvedSettings())
 }
 
 func (a *Addon) checkNeeds() error {

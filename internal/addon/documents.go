@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"clusterup.dev/clusterup/internal/hint"
+	"clusterup.dev/clusterup/internal/secret/unresolved"
 )
 
 // parseDocuments parses the output of a template. Empty documents are skipped, and a List
@@ -80,6 +81,11 @@ func (a *Addon) parseDocument(t *tracker, start, end int, places bool) ([]Object
 	if places {
 		o.document = newDocument(t, start, end)
 	}
+	if object["sops"] != nil && !isLiteral(o) { // its kind and name may be encrypted too
+		if found := unresolved.Find(object); len(found) > 0 {
+			return nil, a.refuseUnresolved(o.Where(), found[0])
+		}
+	}
 	return flatten(o)
 }
 
@@ -91,6 +97,9 @@ func (a *Addon) toJSON(t *tracker, start, end int) (content []byte, warning, err
 	key := sha256.Sum256(document)
 	if known, ok := a.converted.Load(key); ok {
 		return known.([]byte), nil, nil // nothing else is stored
+	}
+	if err := unresolved.CheckFile(document); err != nil {
+		return nil, nil, a.refuseUnresolved(t.at(start).String(), err)
 	}
 	if content, err = yaml.YAMLToJSONStrict(document); err == nil {
 		a.converted.Store(key, content)

@@ -16,6 +16,7 @@ import (
 	"clusterup.dev/clusterup/internal/addon/source"
 	"clusterup.dev/clusterup/internal/config/strictyaml"
 	"clusterup.dev/clusterup/internal/hint"
+	"clusterup.dev/clusterup/internal/secret/unresolved"
 	"clusterup.dev/clusterup/templates"
 )
 
@@ -49,7 +50,7 @@ type Trace struct {
 func Render(in Input) ([]Object, error) {
 	r := &renderer{Input: in}
 	objects, err := r.render()
-	if err == nil || !r.readSecret {
+	if _, isUnresolved := errors.AsType[*unresolved.Value](err); err == nil || !r.readSecret || isUnresolved {
 		return objects, err
 	}
 	// The error can quote a secret in any encoding. Without the secrets it can't.
@@ -63,15 +64,16 @@ func Render(in Input) ([]Object, error) {
 
 type renderer struct {
 	Input
-	templates   *template.Template
-	manifests   []string          // paths in the folder, sorted
-	sources     map[string]string // their texts, and those of partials
-	texts       map[*byte]place   // see textPlaces
-	mirrored    []string          // images that templates read, already mapped by Mirror
-	warning     error             // about the chart's values
-	depth       int               // of includes
-	readSecret  bool
-	maskSecrets bool // replace secrets
+	templates     *template.Template
+	manifests     []string          // paths in the folder, sorted
+	sources       map[string]string // their texts, and those of partials
+	texts         map[*byte]place   // see textPlaces
+	mirrored      []string          // images that templates read, already mapped by Mirror
+	warning       error             // about the chart's values
+	valuesOfChart map[string]any
+	depth         int // of includes
+	readSecret    bool
+	maskSecrets   bool // replace secrets
 }
 
 func (r *renderer) render() ([]Object, error) {
@@ -91,7 +93,11 @@ func (r *renderer) render() ([]Object, error) {
 	}
 	upstream, err := r.upstream()
 	objects = append(objects, upstream...)
-	err = errors.Join(append(errs, err)...)
+	if err = errors.Join(append(errs, err)...); err == nil {
+		if err := r.checkUnresolved(objects); err != nil {
+			return nil, err
+		}
+	}
 	if err != nil && !r.Places {
 		return nil, err
 	}

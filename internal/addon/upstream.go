@@ -21,6 +21,7 @@ import (
 
 	"clusterup.dev/clusterup/internal/addon/source"
 	"clusterup.dev/clusterup/internal/hint"
+	"clusterup.dev/clusterup/internal/secret/unresolved"
 )
 
 // Upstream names manifests that weren't written for clusterup. They are in the folder; at
@@ -188,6 +189,7 @@ func (r *renderer) chart(dir string) ([]Object, error) {
 	if c.Values, err = r.chartValues(); err != nil {
 		return nil, err
 	}
+	r.valuesOfChart = c.Values
 	seed, ok := r.Tokens.Secret(SeedID(r.Addon.Name))
 	if !ok {
 		return nil, r.unknownToken(SeedID(r.Addon.Name))
@@ -330,7 +332,13 @@ func (r *renderer) parseValues(t *tracker) (values map[string]any, err error) {
 	if _, r.warning, err = r.Addon.toJSON(t, 0, t.Len()); err != nil {
 		return nil, err
 	}
-	if err := yaml.Unmarshal(t.Bytes(), &values); err != nil {
+	err = yaml.Unmarshal(t.Bytes(), &values)
+	if metadata, _ := values["sops"].(map[string]any); err != nil || metadata["mac"] != nil { // before the chart fails
+		if found := append(unresolved.Find(values), unresolved.Find(t.String())...); len(found) > 0 {
+			return nil, r.Addon.refuseUnresolved(t.now.file, found[0])
+		}
+	}
+	if err != nil {
 		return nil, fmt.Errorf("%s: the chart's values must be a mapping", t.now.file)
 	}
 	return values, nil

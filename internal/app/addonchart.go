@@ -31,6 +31,7 @@ import (
 	"clusterup.dev/clusterup/internal/addon"
 	"clusterup.dev/clusterup/internal/addon/lint"
 	"clusterup.dev/clusterup/internal/hint"
+	"clusterup.dev/clusterup/internal/secret/unresolved"
 )
 
 // ChartSource is a Helm chart for `addon new`.
@@ -100,13 +101,22 @@ func writeChart(ctx context.Context, dir, name string, from ChartSource) error {
 		return err
 	}
 	var undecided *addon.HookError
-	if _, err := lint.Render(&addon.Catalog{}, a, a.Values); errors.As(err, &undecided) { // Lint reports other errors
+	if _, err = lint.Render(&addon.Catalog{}, a, a.Values); errors.As(err, &undecided) {
 		m.Source.Hooks = make(map[string]string)
 		for _, hook := range undecided.Hooks {
 			if m.Source.Hooks[hook] = "apply"; strings.HasPrefix(hook, "Job/") {
 				m.Replace = append(m.Replace, hook)
 			}
 		}
+		a.Upstream.Hooks = m.Source.Hooks
+		_, err = lint.Render(&addon.Catalog{}, a, a.Values)
+	}
+	if _, isUnresolved := errors.AsType[*unresolved.Value](err); isUnresolved { // Lint reports other errors
+		text := err.Error()
+		if from.Values != "" { // the copy is removed
+			text = strings.Replace(text, dir+"/"+m.Source.Values, from.Values, 1)
+		}
+		return hint.With(errors.New(text), "%s", hint.Of(err))
 	}
 	return m.write(dir)
 }

@@ -61,7 +61,7 @@ func (a *App) renderEach(in addon.Input, render func(addon.Input) ([]addon.Objec
 		order, needs = append(order, i), append(needs, len(dependencies))
 		objects, err := render(in)
 		if err != nil {
-			return nil, err
+			return nil, atValue(a.env, a.addonIndex(c.Name), err)
 		}
 		sets = append(sets, objects)
 		rendered[c.Name], addons = objects, append(addons, drift.Watched{Name: c.Name, Dir: c.Dir, Ignore: c.ignore})

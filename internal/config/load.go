@@ -56,6 +56,9 @@ func Load(pathOrName, dir string) (*Environment, error) {
 }
 
 func parse(path string, data []byte) (*Environment, error) {
+	if err := checkUnresolved(path, data); err != nil {
+		return nil, err
+	}
 	e := &Environment{}
 	document, err := strictyaml.Decode(path, data, e)
 	if err != nil {
