@@ -151,7 +151,7 @@ func generatedTakenOver(t *testing.T, w *world) {
 
 	w.addons = []string{"db", "demo"}
 	w.writeEnvironment(t)
-	if err := w.run(t, w.hold(t, adopt)); err == nil || w.password(t) != password {
+	if err := w.run(t, w.hold(t, adopt)); err == nil || w.secretValue(t, "admin", "password") != password {
 		t.Fatalf("a token has replaced the live password: %v", err)
 	}
 	w.addon(t, "demo", "tokens: [{name: admin, kind: given}]")
@@ -187,7 +187,7 @@ func renamedToken(t *testing.T, w *world) {
 		t.Error("the copy has another value")
 	}
 	rename("owner", "40")
-	if w.mustRun(t, allowPrune); len(w.password(t)) != 40 {
+	if w.mustRun(t, allowPrune); len(w.secretValue(t, "admin", "password")) != 40 {
 		t.Error("the new token isn't applied with consent")
 	}
 }

@@ -179,7 +179,11 @@ func (r *Record) importReleases(ctx context.Context, keeper *secret.Keeper, libr
 	if err != nil || !slices.ContainsFunc(inventory.Refs, func(r release.Ref) bool { return r.Kind == "Secret" }) {
 		return unlessDamaged(err)
 	}
-	tokens, err := keeper.LoadAll(ctx)
+	owners := []string{addon.Environment}
+	for _, ref := range inventory.Refs {
+		owners = append(owners, ref.Addon)
+	}
+	tokens, err := keeper.LoadAll(ctx, slices.Compact(owners))
 	if err != nil {
 		return err
 	}

@@ -151,9 +151,9 @@ func (u *Update) chartOf(name string) (c chart, isRotated bool) {
 	isRecreated := c.TokenDigest != "" && c.TokenDigest != digest(seed.RevealString())
 	isRotated = isKnown && (generation > c.TokenGeneration || isRecreated)
 	if !isKnown || isRotated {
-		c = chart{Seed: text(seed.RevealString()), TokenGeneration: max(1, generation)}
+		c = chart{Seed: text(seed.RevealString()), TokenGeneration: generation}
 	}
-	if generation > 0 { // it is no sample
+	if !u.tokens.IsSample(addon.SeedID(name)) {
 		c.TokenDigest = digest(seed.RevealString())
 	}
 	return c, isRotated

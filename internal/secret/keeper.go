@@ -270,19 +270,32 @@ func (k *Keeper) LoadStored(ctx context.Context, specs []Spec) (*Set, []Spec, er
 	return set, missing, err
 }
 
-// LoadAll reads the newest generation of every stored token, also of those that no add-on has any more.
-func (k *Keeper) LoadAll(ctx context.Context) (*Set, error) {
+// LoadAll reads every stored token of add-ons, also those that they don't have any more. It skips foreign objects.
+func (k *Keeper) LoadAll(ctx context.Context, addons []string) (*Set, error) {
 	all, err := k.list(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var specs []Spec
 	for id, g := range all {
-		if addon, name, _ := strings.Cut(id, "/"); g.newest > 0 {
+		if addon, name, _ := strings.Cut(id, "/"); g.newest > 0 && slices.Contains(addons, addon) {
 			specs = append(specs, Spec{Addon: addon, Name: name})
 		}
 	}
-	return k.readAll(ctx, specs, all)
+	tokens := make([]token, len(specs))
+	err = store.ForEach(ctx, specs, func(ctx context.Context, i int, s Spec) (err error) {
+		if tokens[i], err = k.read(ctx, s, all[s.ID()].newest); errors.Is(err, store.ErrForeign) {
+			return nil
+		}
+		return err
+	})
+	set := &Set{tokens: map[string]token{}}
+	for _, t := range tokens {
+		if t.number > 0 {
+			set.tokens[t.spec.ID()] = t
+		}
+	}
+	return set, err
 }
 
 // Copy stores the value of the token with the ID from as the next generation of another one. It returns an error if

@@ -101,6 +101,8 @@ type token struct {
 	public string
 	number int   // of the generation, from 1
 	older  []int // stored generations that are not retired, the newest first
+
+	isSample bool
 }
 
 // Set has the tokens of an environment by ID. It is immutable; a nil Set is empty.
@@ -133,6 +135,12 @@ func (s *Set) Public(id string) (string, bool) {
 func (s *Set) IsGiven(id string) bool {
 	t, _ := s.token(id)
 	return t.spec.Kind == Given
+}
+
+// IsSample reports whether a token is from WithSamples. The stored one will differ.
+func (s *Set) IsSample(id string) bool {
+	t, _ := s.token(id)
+	return t.isSample
 }
 
 // Generation returns the number of the newest generation, from 1, and those of the
@@ -172,10 +180,12 @@ func (s *Set) WithSamples(specs []Spec) (*Set, error) {
 	for _, certs := range []bool{false, true} { // a certificate may need the sample of a CA
 		for _, spec := range specs {
 			if (spec.Kind == Cert) == certs {
-				var err error
-				if more.tokens[spec.ID()], err = generate(spec, more.tokens[spec.CA], time.Now()); err != nil {
+				sample, err := generate(spec, more.tokens[spec.CA], time.Now())
+				if err != nil {
 					return nil, err
 				}
+				sample.isSample = true
+				more.tokens[spec.ID()] = sample
 			}
 		}
 	}
