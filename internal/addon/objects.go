@@ -228,6 +228,9 @@ func stage(o Object) kinds.Stage {
 	return stage
 }
 
+// IsGenerated reports whether the object is a Namespace that clusterup adds because no manifest has it.
+func (o Object) IsGenerated() bool { return o.generated }
+
 // Distinct checks that no two add-ons have the same object. A namespace that clusterup adds
 // to several stays with the one that comes first in order, which has the indexes of sets.
 func Distinct(sets [][]Object, order []int) ([][]Object, error) {

@@ -96,6 +96,7 @@ type chosen struct {
 	hooks   []addon.Hook
 	specs   []secret.Spec
 	outputs []string // of the Terraform module, which its templates read
+	follows []string // of Needs: those that only have to come first if the run applies them
 }
 
 // choose loads the environment's add-ons in the order of their needs. Errors have the place

@@ -63,6 +63,8 @@ type App struct {
 	addons  []chosen             // sorted: an add-on comes after those that it needs
 	local   *localcluster.Config // nil unless the nodes run on this machine
 	server  *localcluster.Config // of the S3 server on this machine; nil if the store is a bucket elsewhere
+
+	skipping
 }
 
 // Open reads and checks the environment file and its add-ons.

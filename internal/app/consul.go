@@ -52,6 +52,7 @@ func openConsulHook(s *Session, c chosen, call addon.Hook) (*hook.Hook, error) {
 		return nil, err
 	}
 	config := consul.Config{Requests: requests, Tokens: s.consulTokens, Older: s.olderTokens, Release: s.parts, Snapshots: s.consulSnapshots()}
+	config.Skipped = s.skipsAddon
 	if s.server != nil && !s.servesPods() {
 		config.NotScheduled = noScheduledSnapshots
 	}

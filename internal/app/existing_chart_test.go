@@ -57,7 +57,7 @@ metadata: {name: {{ .Release.Name }}-debug}
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"release/prune: delete ConfigMap " + w.namespace() + "/store-debug\n", `data.level is "info", wanted "warn"`} {
+	for _, want := range []string{"store/prune: delete ConfigMap " + w.namespace() + "/store-debug\n", `data.level is "info", wanted "warn"`} {
 		if !strings.Contains(lines(planned), want) {
 			t.Errorf("the plan lacks %q:\n%s", want, lines(planned))
 		}

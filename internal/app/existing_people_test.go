@@ -98,6 +98,22 @@ func people(t *testing.T, w *world) {
 	if err := pods(viewer); err != nil {
 		t.Errorf("al: %v", err)
 	}
+
+	// An administrator is listed until a run revokes the access, which no other add-on delays.
+	w.edit(t, al+kim, strings.Replace(jo, "jo", "al", 1)) // now users follows demo
+	w.manifest(t, "demo", "fault", templateError)
+	all, err = w.session(t).Users(ctx)
+	if err != nil || len(all) != 2 || all[1].Access != "admin" || len(all[1].Unrevoked) != 1 || all[0].Unrevoked != nil {
+		t.Errorf("before the run: %+v, %v", all, err)
+	}
+	if err := w.try(t); err == nil {
+		t.Error("a template error is no error")
+	}
+	if all, err = w.session(t).Users(ctx); err != nil || len(all) != 1 {
+		t.Errorf("after the run: %+v, %v", all, err)
+	}
+	w.mustRunOnly(t, usersAddon)
+	ended(admin)
 }
 
 func (w *world) session(t *testing.T) *Session {

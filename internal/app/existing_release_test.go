@@ -26,7 +26,7 @@ func change(t *testing.T, w *world) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"release/prune: delete ConfigMap demo-change/extra\n", `data.level is "info", wanted "debug", by clusterup`} {
+	for _, want := range []string{"demo/prune: delete ConfigMap demo-change/extra\n", `data.level is "info", wanted "debug", by clusterup`} {
 		if !strings.Contains(lines(planned), want) {
 			t.Errorf("the plan lacks %q:\n%s", want, lines(planned))
 		}

@@ -29,6 +29,7 @@ func (s *Session) begin(ctx context.Context, digest string, planned []converge.P
 	}
 	begun := time.Now()
 	start := release.RunStart{Operation: s.options.Operation, Version: s.options.Version, Release: digest, Plan: map[string]int{}}
+	start.Only = s.only
 	for _, p := range planned {
 		for _, c := range p.Plan.Changes {
 			start.Plan[string(c.Action)]++

@@ -154,17 +154,19 @@ const maxWarnings = 10
 // lintSets checks the objects of all add-ons, in the order of a.addons. It returns warnings
 // as lines and errors as err.
 func (a *App) lintSets(sets [][]addon.Object) (warnings []string, err error) {
-	objects := map[string][]addon.Object{}
+	objects := a.skippedObjects()
 	for i, c := range a.addons {
 		objects[c.Name] = sets[i]
 	}
 	errs := checkIgnored(a.env, objects)
 	options := lint.Options{Catalog: a.catalog, Names: a.addonNames(), Images: a.env.Spec.Images, ServesMore: !a.HasOwnCluster()}
+	options.Names = append(options.Names, without(sortedKeys(objects), options.Names)...)
 	for _, f := range lint.Environment(options, objects) {
 		line := fmt.Sprintf("%s: %s", f.Where(), f.Message)
 		switch {
+		case a.isSkipped(f.Addon):
 		case f.Level == lint.Error:
-			errs = append(errs, hint.With(errors.New(line), "%s", f.Hint))
+			errs = append(errs, addonError{hint.With(errors.New(line), "%s", f.Hint), f.Addon})
 		case f.Hint != "":
 			warnings = append(warnings, fmt.Sprintf("%s (%s)", line, f.Hint))
 		default:

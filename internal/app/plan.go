@@ -3,6 +3,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,22 +23,66 @@ import (
 	"clusterup.dev/clusterup/internal/terraform"
 )
 
-// Plan plans all steps at the same time. only limits it to one step, or to the steps of one
-// add-on, and their dependencies. There is no plan for add-ons with errors that `addon lint`
-// finds.
-func (s *Session) Plan(ctx context.Context, only string) ([]converge.Planned, error) {
-	if err := s.followPin(ctx); err != nil {
+// Plan plans all steps at the same time. only limits it to add-ons and those that they need, or to steps and their
+// dependencies; empty names don't count. An add-on that doesn't render, has errors that `addon lint` finds or lacks a
+// given token gets one failing step, if there is something to do for other add-ons. Otherwise there is no plan.
+func (s *Session) Plan(ctx context.Context, only ...string) ([]converge.Planned, error) {
+	s.skipNothing()
+	only = without(only, []string{""})
+	if err := s.beginPlan(ctx, only); err != nil {
 		return nil, err
 	}
-	items := s.steps()
-	if only != "" {
-		if items = narrow(items, only, s.cleanups()); len(items) == 0 {
-			return nil, hint.With(fmt.Errorf("there is no step %q", only), "the steps are %s", strings.Join(s.StepNames(), ", "))
+	stepNames, err := s.findStepNames(ctx, only)
+	if err != nil {
+		return nil, err
+	}
+	if len(only) > 0 && len(stepNames) == 0 {
+		if err := s.selectAddons(ctx, only); err != nil {
+			return nil, err
 		}
 	}
-	if err := s.checkCluster(ctx); err != nil {
+	var failures error
+	for {
+		steps := s.steps()
+		if len(stepNames) > 0 {
+			steps = narrow(steps, slices.Concat(only, s.brokenNames()), s.cleanupNames())
+		}
+		planned, err := s.planSteps(ctx, steps)
+		broken := s.findBroken(ctx, err)
+		if len(broken) == 0 {
+			if failures != nil && !slices.ContainsFunc(planned, converge.Planned.Pending) {
+				return nil, cmp.Or(err, failures)
+			}
+			return planned, err
+		}
+		failures = errors.Join(failures, err, s.notSet)
+		if err := s.skip(ctx, broken); err != nil {
+			return nil, errors.Join(failures, err)
+		}
+	}
+}
+
+// planWhole is Plan without skipping any add-on, so the session can be read at the same time.
+func (s *Session) planWhole(ctx context.Context) ([]converge.Planned, error) {
+	if err := s.beginPlan(ctx, nil); err != nil {
 		return nil, err
 	}
+	return s.planSteps(ctx, s.steps())
+}
+
+// beginPlan reads what decides which steps there are.
+func (s *Session) beginPlan(ctx context.Context, only []string) error {
+	if err := s.followPin(ctx); err != nil {
+		return err
+	}
+	s.scope = scope{only: only}
+	if inventory, err := s.keyless().Inventory(ctx); err == nil { // the steps report or repair damage
+		s.applied = &inventory
+	}
+	return s.checkCluster(ctx)
+}
+
+func (s *Session) planSteps(ctx context.Context, items []converge.Step) ([]converge.Planned, error) {
 	s.notSet = nil
 	s.planning.Store(s.newPlanning())
 	defer s.planning.Store(nil)
@@ -119,7 +164,7 @@ func (s *Session) checkFile(planned []converge.Planned, failed error) error {
 // rememberFile makes runs in folders without an environment file use this one, after a plan of all steps.
 func (s *Session) rememberFile(planned []converge.Planned) {
 	isWhole := slices.ContainsFunc(planned, func(p converge.Planned) bool { return p.Step.Name == promote })
-	if s.server == nil || s.lease == nil || s.env.BuiltIn() || !isWhole {
+	if s.server == nil || s.lease == nil || s.env.BuiltIn() || !isWhole || len(s.skipped) > 0 {
 		return
 	}
 	path, err := filepath.Abs(s.env.Path())
@@ -186,29 +231,6 @@ func (s *Session) StepNames() []string {
 	return all
 }
 
-// narrow keeps the named step, or those of the named add-on, and all their dependencies, such
-// as the binding that protects other clusters. Cleanups depend on every add-on, so they are kept
-// only by their own name.
-func narrow(items []converge.Step, only string, cleanups []converge.Step) []converge.Step {
-	wanted, afterAll := map[string]bool{}, map[string]bool{}
-	for _, last := range cleanups {
-		afterAll[last.Name] = true
-	}
-	kept := []converge.Step{}
-	for _, item := range slices.Backward(items) { // needs stand before those that need them
-		name := item.Name
-		if !wanted[name] && name != only && (afterAll[name] || !strings.HasPrefix(name, only+"/")) {
-			continue
-		}
-		for _, need := range item.After {
-			wanted[need] = true
-		}
-		kept = append(kept, item)
-	}
-	slices.Reverse(kept)
-	return kept
-}
-
 // planning is what several steps need while all are planned, read once for all of them.
 type planning struct {
 	terraform later[terraform.Plan]
@@ -220,6 +242,9 @@ type planning struct {
 func (s *Session) newPlanning() *planning {
 	p := &planning{inventory: memo(s.inventoryNow), terraform: s.planTerraformOnce(), objects: map[string]later[*apply.Plan]{}}
 	p.needs = map[string][]string{}
+	if s.applied != nil {
+		p.inventory = s.appliedInventory
+	}
 	for _, target := range s.targets() {
 		p.needs[target.name] = target.needs
 		p.objects[target.name] = memo(func(ctx context.Context) (*apply.Plan, error) { return s.planObjectsNow(ctx, target.name) })

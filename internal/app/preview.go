@@ -70,7 +70,7 @@ func (s *Session) renderPreview(ctx context.Context) (preview, error) {
 	p.update = first.update
 	for i, c := range s.addons {
 		if err := addon.CheckSecrets(one[i], fake[i]); err != nil {
-			return preview{}, err // a plan would show a token that exists
+			return preview{}, addonError{err, c.Name} // a plan would show a token that exists
 		}
 		part := c.part(one[i])
 		part.Tokens = tokenKeys(c.Name, one[i], fake[i], sampled)
@@ -85,6 +85,7 @@ func (s *Session) renderPreview(ctx context.Context) (preview, error) {
 			}
 		}
 	}
+	p.parts = s.withSkipped(p.parts)
 	_, hasKey := stored.Secret(releaseKey().ID())
 	p.complete = hasKey && len(p.unknown) == 0 && len(outputs) == 0
 	return p, nil

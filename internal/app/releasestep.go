@@ -34,7 +34,7 @@ func (s *Session) makeTokens() converge.Step {
 				if spec.Kind == secret.Given {
 					err := hint.With(fmt.Errorf("token %s is missing", spec.ID()), "set it with `clusterup secret set %s %s`", s.Name(), spec.ID())
 					change.Action, change.Note = converge.Wait, "missing: "+hint.Of(err)
-					s.notSet = errors.Join(s.notSet, err)
+					s.notSet = errors.Join(s.notSet, addonError{err, spec.Addon})
 				}
 				p.Changes = append(p.Changes, change)
 			}
@@ -135,8 +135,15 @@ func (s *Session) promote() converge.Step {
 				return converge.Plan{}, wantErr
 			}
 			inventory, err := s.inventory(ctx)
-			if err != nil || wantErr == nil && inventory.Settled(want.Digest) {
+			if err != nil {
 				return converge.Plan{}, err
+			}
+			if wantErr == nil {
+				inventory = inventory.Retain(s.newPruning(inventory, want.Parts).Retained())
+				isCurrent := inventory.Current.Digest == want.Digest
+				if inventory.Settled(want.Digest) || isCurrent && len(s.skipped) > 0 { // other attempts wait for a whole run
+					return converge.Plan{}, nil
+				}
 			}
 			change := converge.Change{Subject: converge.Ref{Kind: "current release"}, Action: converge.Create}
 			if inventory.Current.Digest != "" {

@@ -48,20 +48,17 @@ func (a *App) renderAll(in addon.Input) ([][]addon.Object, error) {
 
 // renderEach is renderAll with another function in place of addon.Render.
 func (a *App) renderEach(in addon.Input, render func(addon.Input) ([]addon.Object, error)) ([][]addon.Object, error) {
-	in.Environment, in.Images = a.Name(), a.env.Spec.Images
 	sets := make([][]addon.Object, 0, len(a.addons))
-	rendered, addons := make(map[string][]addon.Object), make([]drift.Watched, 0, len(a.addons))
+	rendered, addons := a.skippedObjects(), make([]drift.Watched, 0, len(a.addons))
 	order, needs := []int{}, []int{} // indexes of a.addons, and how many others each waits for
 	for i, c := range a.addons {
-		in.Addon, in.Values, in.Needed = c.Addon, c.values, nil
-		dependencies := a.catalog.Dependencies(c.Addon)
-		for _, needed := range dependencies {
-			in.Needed = append(in.Needed, rendered[needed.Name]...)
+		order, needs = append(order, i), append(needs, len(a.catalog.Dependencies(c.Addon)))
+		objects, err := render(a.inputOf(c, in, rendered))
+		if err == nil {
+			objects, err = a.distinctFromSkipped(objects)
 		}
-		order, needs = append(order, i), append(needs, len(dependencies))
-		objects, err := render(in)
 		if err != nil {
-			return nil, atValue(a.env, a.addonIndex(c.Name), err)
+			return nil, addonError{atValue(a.env, a.addonIndex(c.Name), err), c.Name}
 		}
 		sets = append(sets, objects)
 		rendered[c.Name], addons = objects, append(addons, drift.Watched{Name: c.Name, Dir: c.Dir, Ignore: c.ignore})
@@ -69,10 +66,23 @@ func (a *App) renderEach(in addon.Input, render func(addon.Input) ([]addon.Objec
 	// A shared namespace is needed as soon as the first of its add-ons is applied.
 	slices.SortStableFunc(order, func(i, j int) int { return needs[i] - needs[j] })
 	sets, err := addon.Distinct(sets, order)
-	if err == nil {
-		err = drift.AddRecords(a.Name(), addons, sets)
+	if err != nil {
+		return nil, err
 	}
-	return sets, err
+	for _, name := range without(sortedKeys(rendered), a.addonNames()) { // the reconciler watches skipped add-ons too
+		sets, addons = append(sets, rendered[name]), append(addons, drift.Watched{Name: name})
+	}
+	return sets[:len(a.addons)], drift.AddRecords(a.Name(), addons, sets)
+}
+
+// inputOf completes in for one add-on. rendered has the objects of those that it needs.
+func (a *App) inputOf(c chosen, in addon.Input, rendered map[string][]addon.Object) addon.Input {
+	in.Environment, in.Images = a.Name(), a.env.Spec.Images
+	in.Addon, in.Values = c.Addon, c.values
+	for _, needed := range a.catalog.Dependencies(c.Addon) {
+		in.Needed = append(in.Needed, rendered[needed.Name]...)
+	}
+	return in
 }
 
 // sufficientTokens returns all tokens that the release depends on. If one is missing, the
@@ -107,14 +117,14 @@ func (s *Session) wanted(ctx context.Context) (*release.Release, error) {
 	parts := make([]release.Part, 0, len(sets))
 	for i, c := range s.addons {
 		if err := addon.CheckSecrets(sets[i], others[i]); err != nil {
-			return nil, err
+			return nil, addonError{err, c.Name}
 		}
 		part := c.part(sets[i])
 		part.Tokens = tokenKeys(c.Name, sets[i], others[i], tokens)
 		parts = append(parts, part)
 	}
 	key, _ := tokens.Secret(releaseKey().ID())
-	return release.New(s.Name(), parts, key)
+	return release.New(s.Name(), s.withSkipped(parts), key)
 }
 
 // renderWithFakeSecrets renders every add-on without the environment's secrets and with the

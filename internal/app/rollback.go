@@ -177,6 +177,9 @@ func (s *Session) PinNotice(ctx context.Context) string {
 		return ""
 	}
 	pinned := fmt.Sprintf("release %s is pinned until the environment's file or an add-on changes", Short(s.pin.Release))
+	if len(s.skipped) > 0 {
+		return pinned
+	}
 	r, err := s.wanted(ctx)
 	switch {
 	case err == nil:

@@ -190,7 +190,7 @@ func (s *Session) createGenerations(ctx context.Context, specs []secret.Spec) er
 	if _, err := s.lint(ctx); err != nil { // they would fail the check of the new release
 		return errors.Join(errors.New("nothing was rotated: the add-ons have errors"), err)
 	}
-	planned, err := s.Plan(ctx, "")
+	planned, err := s.planWhole(ctx)
 	if planned == nil { // errors of single steps are accepted
 		return fmt.Errorf("nothing was rotated: %w", err)
 	}

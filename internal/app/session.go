@@ -41,6 +41,7 @@ type Session struct {
 	releases      // what is applied
 	pinnedRelease // of a rollback, applied instead
 	services      // what hooks opened
+	scope         // of the last plan
 	history       // of runs
 
 	checkout   *checkout.Checkout // that the last plan with changes was made from

@@ -140,7 +140,7 @@ const mostNamed = 3
 
 func (s *Session) driftReport(ctx context.Context) status.Layer {
 	row := status.Layer{Name: status.DriftLayer}
-	planned, err := s.Plan(ctx, "")
+	planned, err := s.planWhole(ctx)
 	if err != nil {
 		return status.Failed(row.Name, err)
 	}

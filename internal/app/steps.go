@@ -3,6 +3,7 @@
 package app
 
 import (
+	"context"
 	"slices"
 
 	"clusterup.dev/clusterup/internal/converge"
@@ -26,20 +27,30 @@ func (s *Session) steps() []converge.Step {
 	l.add(s.pinRelease(), binding, stage)          // a rollback stays until the environment file changes
 	first := []string{binding, pinning, stage}
 	last := first
+	for _, name := range s.brokenNames() {
+		l.addon(name, failingStep(name+"/apply", s.skipped[name])) // it blocks the add-ons that need this one
+	}
 	for _, a := range s.targets() { // add-ons after those that they need
 		l.addon(a.name, s.apply(a.name), slices.Concat(l.ends(a.needs), first)...) // server-side apply
 		l.addon(a.name, s.ready(a.name))                                           // wait until its objects are ready
 		l.hooks(a.name, s.hooks[a.name])                                           // what manifests can't do: a quorum, an unsealed Vault
 		last = slices.Concat(last, l.last[a.name])
 	}
-	l.add(s.prune(), last...) // delete what earlier releases had and this one doesn't
-	done := []string{prune}
+	pruned := s.addPruneSteps(l, first)               // for each add-on, delete what earlier releases had and this one doesn't
+	l.add(s.prune(), slices.Concat(last, pruned)...)  // and then the namespaces that they shared
+	done := append(s.addRevokeSteps(l, first), prune) // for each add-on, delete the policies and roles that it gave up
 	for _, step := range s.cleanups() {
-		l.add(step, prune) // delete policies and roles that no add-on uses
+		l.add(step, prune) // retire keys that no pod uses
 		done = append(done, step.Name)
 	}
-	l.add(s.promote(), done...) // this release is now the current one
+	if len(s.brokenNames()) == 0 && (s.pinned == nil || len(s.skipped) == 0) {
+		l.add(s.promote(), done...) // this release is now the current one
+	}
 	return l.steps
+}
+
+func failingStep(name string, err error) converge.Step {
+	return converge.Step{Name: name, Plan: func(context.Context) (converge.Plan, error) { return converge.Plan{}, err }}
 }
 
 // Names of the steps that others depend on.
@@ -57,8 +68,9 @@ const (
 
 // target is an add-on that the steps apply.
 type target struct {
-	name  string
-	needs []string
+	name    string
+	needs   []string
+	follows []string // as in chosen
 }
 
 // targets returns the add-ons of the environment, or those of the pinned release with
@@ -67,21 +79,23 @@ func (s *Session) targets() []target {
 	all := []target{}
 	if s.pinned != nil {
 		for _, entry := range s.pinned.Index.Addons {
-			all = append(all, target{entry.Name, entry.Rules.Needs})
+			if !s.isSkipped(entry.Name) {
+				all = append(all, target{name: entry.Name, needs: entry.Rules.Needs})
+			}
 		}
 		return all
 	}
 	for _, c := range s.addons {
-		all = append(all, target{c.Name, c.Needs})
+		all = append(all, target{c.Name, c.Needs, c.follows})
 	}
 	return all
 }
 
 // cleanups returns the hooks' last steps. A pinned release has none: it may use what
-// today's add-ons don't request.
+// today's add-ons don't request. Nor has a run that skips add-ons, whose pods may use old keys.
 func (s *Session) cleanups() []converge.Step {
 	all := []converge.Step{}
-	if s.pinned != nil {
+	if s.pinned != nil || len(s.skipped) > 0 {
 		return all
 	}
 	for _, a := range s.addons {
@@ -90,6 +104,18 @@ func (s *Session) cleanups() []converge.Step {
 		}
 	}
 	return all
+}
+
+// cleanupNames returns the steps of add-ons that depend on other add-ons than those that they need.
+func (s *Session) cleanupNames() []string {
+	var names []string
+	for _, step := range s.cleanups() {
+		names = append(names, step.Name)
+	}
+	for _, name := range s.targetNames() {
+		names = append(names, name+"/revoke")
+	}
+	return names
 }
 
 // list collects steps and knows the last ones of each add-on.
@@ -148,4 +174,9 @@ func (l *list) ends(addons []string) []string {
 		ends = append(ends, l.last[name]...)
 	}
 	return ends
+}
+
+// afterPrune names the steps after which an add-on is ready and has no old objects.
+func (l *list) afterPrune(addon string) []string {
+	return append(l.ends([]string{addon}), addon+"/prune")
 }

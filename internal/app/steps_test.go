@@ -86,7 +86,7 @@ func TestListStandsOnItsNeeds(t *testing.T) {
 	last := ground(t, items, promote)
 	for i, item := range items {
 		name := item.Name
-		lastly := ground(t, items, name)[prune] // what is taken away when nobody uses it any more
+		lastly := ground(t, items, name)[prune] || strings.Contains(name, "/prune") || strings.Contains(name, "/revoke") // what is taken away when nobody uses it any more
 		if strings.HasPrefix(name, "consul/") && !lastly && !vault[name] {
 			t.Errorf("vault/apply does not stand on %s", name)
 		}
@@ -151,12 +151,12 @@ func TestDeliveryHoldsNothingUp(t *testing.T) {
 	}
 }
 
-// With --only NAME no other add-on is applied than those that it needs, and nothing is
-// pruned; a step that comes after all of them can be named.
+// With --only NAME no other add-on is applied than those that it needs. A
+// step that comes after all of them can be named.
 func TestOnlyOneAddon(t *testing.T) {
 	s := sessionOf(t, strings.Replace(localWithBoth, "{name: vault}", "{name: vault}, {name: ingress}", 1))
 	names := func(only string) (all []string) {
-		for _, item := range narrow(s.steps(), only, s.cleanups()) {
+		for _, item := range narrow(s.steps(), []string{only}, s.cleanupNames()) {
 			all = append(all, item.Name)
 		}
 		return all
@@ -167,10 +167,23 @@ func TestOnlyOneAddon(t *testing.T) {
 			t.Errorf("--only %s: %v", only, got)
 		}
 	}
-	for _, only := range []string{"vault/revoke", promote, "release"} {
+	for _, only := range []string{promote, "release"} {
 		if got := names(only); !slices.Contains(got, "vault/revoke") || !slices.Contains(got, prune) {
 			t.Errorf("--only %s: %v", only, got)
 		}
+	}
+}
+
+// The access of people waits for no other add-on, and that of an add-on's pods for no unrelated one.
+func TestRevocationIsIndependent(t *testing.T) {
+	steps := listOf(t, strings.Replace(localWithBoth, "{name: vault}", "{name: vault}, {name: users}, {name: ingress}", 1))
+	for _, name := range []string{"consul/revoke-users", "vault/revoke-users", "vault/revoke-consul"} {
+		if all := ground(t, steps, name); all["ingress/apply"] || all["users/apply"] || !all["consul/acl"] {
+			t.Errorf("%s depends on %v", name, all)
+		}
+	}
+	if !ground(t, steps, "vault/revoke-consul")["vault/rollout"] {
+		t.Error("an old token is revoked while pods of Vault use it")
 	}
 }
 

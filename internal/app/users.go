@@ -8,11 +8,18 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"clusterup.dev/clusterup/internal/addon"
 	"clusterup.dev/clusterup/internal/config/strictyaml"
 	"clusterup.dev/clusterup/internal/converge"
 	"clusterup.dev/clusterup/internal/hint"
+	"clusterup.dev/clusterup/internal/hook"
 	"clusterup.dev/clusterup/internal/kube"
 	"clusterup.dev/clusterup/internal/secret"
 )
@@ -31,6 +38,9 @@ type User struct {
 	Access     string    `json:"access"` // view, edit, admin
 	Namespaces []string  `json:"namespaces,omitempty"`
 	Issued     time.Time `json:"issued,omitzero"` // when credentials were last issued
+	// Unrevoked says where the user still has access that the environment's file no longer grants: Kubernetes, Consul
+	// or Vault. Access is then the level in Kubernetes, or "none".
+	Unrevoked []string `json:"unrevoked,omitempty"`
 }
 
 // users returns the declared users and the index of the add-on, or -1.
@@ -79,7 +89,7 @@ func (a *App) checkUsers() error {
 	}
 	for _, other := range others {
 		if slices.Contains(namespaces, other.Namespace) && !slices.Contains(own.Needs, other.Name) {
-			own.Needs = append(own.Needs, other.Name)
+			own.Needs, own.follows = append(own.Needs, other.Name), append(own.follows, other.Name)
 		}
 	}
 	a.addons = append(others, own)
@@ -106,22 +116,131 @@ func (a *App) user(name string) (User, error) {
 	return User{}, hint.With(err, "%s", strictyaml.Nearest(name, names))
 }
 
-// Users returns the declared users, with the time when credentials were last issued to each.
+// Users returns the declared users and those who still have access, with the time when credentials were last issued
+// to each.
 func (s *Session) Users(ctx context.Context) ([]User, error) {
-	users, index, err := s.users()
-	if err != nil || index < 0 {
-		return []User{}, err
+	declared, index, err := s.users()
+	if err != nil {
+		return nil, err
+	}
+	users, namespace := append([]User{}, declared...), usersAddon
+	if index >= 0 {
+		namespace = s.addons[index].Namespace
 	}
 	cluster, err := s.cluster(ctx)
 	if errors.Is(err, converge.ErrNotYet) {
 		return users, nil
 	}
-	for i := range users {
-		if err == nil {
-			users[i].Issued, err = cluster.UserTokenIssued(ctx, s.addons[index].Namespace, users[i].Name)
+	if err != nil {
+		return nil, err
+	}
+	bound, err := readBoundUsers(ctx, cluster, s.Name())
+	if err != nil {
+		return nil, err
+	}
+	for _, live := range bound {
+		if !slices.ContainsFunc(declared, live.isWithin) {
+			user := markUnrevoked(&users, live.Name, "Kubernetes")
+			user.Access, user.Namespaces = live.Access, live.Namespaces
 		}
 	}
-	return users, err
+	for _, server := range []struct{ addon, title, prefix string }{
+		{consulOwner, "Consul", "user-"}, {vaultOwner, "Vault", ""},
+	} {
+		names, err := listUnrevoked(ctx, s.hooks[server.addon])
+		if err != nil {
+			s.say("removed users may still have access to %s, which can't be read: %v", server.title, err)
+		}
+		for _, name := range names {
+			markUnrevoked(&users, strings.TrimPrefix(name, server.prefix), server.title)
+		}
+	}
+	for i := range users {
+		if users[i].Issued, err = cluster.UserTokenIssued(ctx, namespace, users[i].Name); err != nil {
+			return nil, err
+		}
+	}
+	return users, nil
+}
+
+// accessRank orders the levels of access; it is -1 for "none".
+func accessRank(access string) int { return slices.Index([]string{"view", "edit", "admin"}, access) }
+
+// isWithin reports whether declared is the same user with at least this access.
+func (u User) isWithin(declared User) bool {
+	return u.Name == declared.Name && accessRank(u.Access) <= accessRank(declared.Access) &&
+		(declared.Access == "admin" || len(without(u.Namespaces, declared.Namespaces)) == 0)
+}
+
+// findOrAddUser returns the entry of a user, which is valid until the next one is added.
+func findOrAddUser(users *[]User, name string) *User {
+	at := slices.IndexFunc(*users, func(u User) bool { return u.Name == name })
+	if at < 0 {
+		at, *users = len(*users), append(*users, User{Name: name, Access: "none"})
+	}
+	return &(*users)[at]
+}
+
+func markUnrevoked(users *[]User, name, where string) *User {
+	user := findOrAddUser(users, name)
+	user.Unrevoked = slices.Compact(append(user.Unrevoked, where))
+	return user
+}
+
+// readBoundUsers returns the users with the access that the add-on's bindings in the cluster grant.
+func readBoundUsers(ctx context.Context, cluster *kube.Cluster, environment string) ([]User, error) {
+	selector := labels.Set{addon.LabelEnvironment: environment, addon.LabelAddon: usersAddon}
+	options := metav1.ListOptions{LabelSelector: selector.String()}
+	clusterWide, err := cluster.Typed.RbacV1().ClusterRoleBindings().List(ctx, options)
+	if err != nil {
+		return nil, fmt.Errorf("listing the ClusterRoleBindings of users: %w", err)
+	}
+	bindings, err := cluster.Typed.RbacV1().RoleBindings("").List(ctx, options)
+	if err != nil {
+		return nil, fmt.Errorf("listing the RoleBindings of users: %w", err)
+	}
+	for _, binding := range clusterWide.Items {
+		bindings.Items = append(bindings.Items, rbacv1.RoleBinding(binding))
+	}
+	var users []User
+	for _, binding := range bindings.Items {
+		for _, subject := range binding.Subjects {
+			if subject.Kind != rbacv1.ServiceAccountKind {
+				continue
+			}
+			user, access := findOrAddUser(&users, subject.Name), strings.TrimPrefix(binding.RoleRef.Name, "cluster-")
+			if accessRank(access) > accessRank(user.Access) {
+				user.Access = access
+			}
+			if binding.Namespace != "" {
+				user.Namespaces = append(user.Namespaces, binding.Namespace)
+			}
+		}
+	}
+	return users, nil
+}
+
+// listUnrevoked returns the users whom the hooks would revoke.
+func listUnrevoked(ctx context.Context, hooks []*hook.Hook) (names []string, err error) {
+	for _, h := range hooks {
+		if h.Revoke == nil {
+			continue
+		}
+		plan, err := h.Revoke(func(g hook.Grant) bool {
+			if g.User != "" {
+				names = append(names, g.User)
+			}
+			return false
+		}).Plan(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if plan.After != "" {
+			return nil, fmt.Errorf("%s has to run first", plan.After)
+		}
+	}
+	slices.Sort(names)
+	return names, nil
 }
 
 // Login has the credentials of a user. They are stored nowhere.

@@ -84,6 +84,7 @@ func openVault(s *Session, c chosen, _ addon.Hook) (*hook.Hook, error) {
 		},
 		CheckLock: func(ctx context.Context) error { return s.lease.Check(ctx) },
 		Snapshots: s.vaultSnapshots(),
+		Skipped:   s.skipsAddon,
 	})
 	s.vault = v
 	return h, nil

@@ -195,9 +195,13 @@ func newUsers(o *options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		rows := [][]string{{"USER", "ACCESS", "NAMESPACES", "LOGIN ISSUED"}}
+		rows := [][]string{{"USER", "ACCESS", "NAMESPACES", "LOGIN ISSUED", ""}}
 		for _, u := range users {
-			rows = append(rows, []string{u.Name, u.Access, cmp.Or(strings.Join(u.Namespaces, ", "), "-"), cmp.Or(formatTime(u.Issued), "-")})
+			namespaces, note := cmp.Or(strings.Join(u.Namespaces, ", "), "-"), ""
+			if len(u.Unrevoked) > 0 {
+				note = "not revoked yet in " + strings.Join(u.Unrevoked, ", ")
+			}
+			rows = append(rows, []string{u.Name, u.Access, namespaces, cmp.Or(formatTime(u.Issued), "-"), note})
 		}
 		return o.printWith(users, func(w io.Writer) { output.Rows(w, rows) })
 	}))

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,7 +22,7 @@ import (
 
 func newCreate(o *options) *cobra.Command {
 	var yes bool
-	var only string
+	var only []string
 	c := newCommand("create ENV", "Create or update an environment", func(c *cobra.Command, args []string) error {
 		if yes {
 			o.Confirm = func(context.Context, string) error { return nil }
@@ -32,11 +33,25 @@ func newCreate(o *options) *cobra.Command {
 	})
 	c.Example = "clusterup create local\nclusterup create prod --yes --lock-timeout 10m"
 	c.Flags().BoolVar(&yes, "yes", false, "apply the plan without asking, unless it is destructive, and install missing packages with apt-get")
-	c.Flags().StringVar(&only, "only", "", "apply only this `step` or add-on, and what it depends on")
+	addOnlyFlag(c, &only)
 	c.Flags().BoolVar(&o.Unpin, "unpin", false, "end a rollback and apply what the environment file says")
 	o.addConsentFlags(c)
 	o.addLockFlag(c)
 	return c
+}
+
+// addOnlyFlag adds --only. It refuses an empty name, because an unset variable in a script must not select everything.
+func addOnlyFlag(c *cobra.Command, only *[]string) {
+	usage := "only the add-ons or steps with these `names`, and what they depend on (repeatable, or with commas)"
+	c.Flags().Func("only", usage, func(value string) error {
+		for name := range strings.SplitSeq(value, ",") {
+			if name = strings.TrimSpace(name); name == "" {
+				return errors.New("a name is empty")
+			}
+			*only = append(*only, name)
+		}
+		return nil
+	})
 }
 
 // minInterval keeps a loop from loading the cluster.
@@ -44,26 +59,28 @@ const minInterval = time.Second
 
 func newReconcile(o *options) *cobra.Command {
 	var interval time.Duration
+	var only []string
 	c := newCommand("reconcile ENV", "Correct drift from the environment file without asking", func(c *cobra.Command, args []string) error {
 		if !c.Flags().Changed("interval") {
-			return o.converge(c.Context(), args, run{})
+			return o.converge(c.Context(), args, run{only: only})
 		}
 		if interval < minInterval {
 			return hint.With(fmt.Errorf("an interval of %s is too short", interval), "use --interval %s or more, such as 5m", minInterval)
 		}
-		return o.reconcileEvery(c, args, interval)
+		return o.reconcileEvery(c, args, only, interval)
 	})
 	c.Flags().DurationVar(&interval, "interval", 0, "repeat until interrupted, with this `duration` between runs")
+	addOnlyFlag(c, &only)
 	o.addConsentFlags(c)
 	o.addLockFlag(c)
 	return c
 }
 
 // reconcileEvery repeats until the context ends. It reports errors and continues.
-func (o *options) reconcileEvery(c *cobra.Command, args []string, interval time.Duration) error {
+func (o *options) reconcileEvery(c *cobra.Command, args, only []string, interval time.Duration) error {
 	ctx, command := c.Context(), c.CommandPath()+" "+args[0]
 	for {
-		if err := o.converge(ctx, args, run{isUnattended: true}); err != nil {
+		if err := o.converge(ctx, args, run{only: only, isUnattended: true}); err != nil {
 			report(o.Err, o.explainStop(err, command))
 		}
 		select {
@@ -75,8 +92,9 @@ func (o *options) reconcileEvery(c *cobra.Command, args []string, interval time.
 }
 
 func newDiff(o *options) *cobra.Command {
+	var only []string
 	c := newCommand("diff ENV", "Show what create would change", o.reads(func(ctx context.Context, session *app.Session, _ []string) error {
-		planned, err := session.Plan(ctx, "")
+		planned, err := session.Plan(ctx, only...)
 		if err != nil && (planned == nil || !hasChanges(planned) && o.format == "text") {
 			return err // without the failed step, "nothing to do" may be wrong
 		}
@@ -90,11 +108,12 @@ func newDiff(o *options) *cobra.Command {
 		return errors.Join(err, writeErr)
 	}))
 	c.Flags().BoolVar(&o.ShowKept, "show-kept", false, "also list the fields that programs filled in, which are no drift")
+	addOnlyFlag(c, &only)
 	return c
 }
 
 type run struct {
-	only    string                                                // a step or add-on
+	only    []string                                              // add-ons or steps
 	confirm bool                                                  // ask before the plan is applied
 	prepare func(ctx context.Context, session *app.Session) error // called before the plan is made; may be nil
 
@@ -113,7 +132,7 @@ func (o *options) converge(ctx context.Context, args []string, r run) error {
 				return err
 			}
 		}
-		planned, err := session.Plan(ctx, r.only)
+		planned, err := session.Plan(ctx, r.only...)
 		if !hasChanges(planned) {
 			if err != nil {
 				return err

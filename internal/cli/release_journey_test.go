@@ -259,7 +259,7 @@ func pruneRefused(t *testing.T, u *user) {
 	if u.level(t) != "debug" {
 		t.Error("a run that was refused changed something")
 	}
-	u.types(t, "reconcile", "--allow-prune").want(t, ExitOK, "", "release/prune")
+	u.types(t, "reconcile", "--allow-prune").want(t, ExitOK, "", "demo/prune")
 }
 
 // An add-on that fails holds back those that need it and nobody else, and the end of the
@@ -297,11 +297,15 @@ func oneFails(t *testing.T, u *user) {
 			blocked++
 		}
 	}
-	if blocked != 5 {
+	if blocked != 9 { // with the prune steps of the two, which were attempted by now
 		t.Errorf("%+v", finish.Steps)
 	}
+	u.types(t, "diff", "--only", "").wantOneLine(t, "a name is empty")
+	u.types(t, "reconcile", "--only", "good", "--only", "demo").want(t, ExitOK, "", "release/promote")
+	u.types(t, "diff", "--only", "demo,good").want(t, ExitOK, "nothing to do\n", "")
+	u.typesFirst(t, "history", "--last", "1").want(t, ExitOK, "reconcile --only good,demo", "")
 	u.replace(t, "addons: [{name: demo}, {name: worse}, {name: bad}, {name: good}]", "addons: [{name: demo}]")
-	u.types(t, "create", "--yes").want(t, ExitOK, "", "release/prune")
+	u.types(t, "create", "--yes").want(t, ExitOK, "", "good/prune")
 	u.typesFirst(t, "release list").want(t, ExitOK, "never became ready  demo 1.0.0", "")
 }
 
@@ -313,7 +317,7 @@ func outOfTime(t *testing.T, u *user) {
 	end.want(t, ExitError, "", "error: demo/ready: ")
 	end.want(t, ExitError, "", "error: stopped: timeout of 6s reached\nhint: run it again to continue, with a longer --timeout if needed\n")
 	u.typesFirst(t, "history", "--last", "1").want(t, ExitOK, "stopped", "")
-	u.typesAfter(t, "release rollback", "current", "--yes").want(t, ExitOK, "", "release/prune")
+	u.typesAfter(t, "release rollback", "current", "--yes").want(t, ExitOK, "", "demo/prune")
 }
 
 func releasesCollected(t *testing.T, u *user) {

@@ -149,6 +149,9 @@ func printHistory(w io.Writer, name string, runs []app.Ran, all int) {
 		if r.Seconds > 0 {
 			took = output.Seconds(time.Duration(r.Seconds * float64(time.Second)))
 		}
+		if len(r.Only) > 0 {
+			r.Operation += " --only " + strings.Join(r.Only, ",")
+		}
 		rows = append(rows, []string{formatTime(r.At), r.Who, r.Operation, cmp.Or(app.Short(r.Release), "-"), r.Outcome, took, r.Error})
 	}
 	output.Rows(w, rows)

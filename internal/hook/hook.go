@@ -42,7 +42,25 @@ type Hook struct {
 	Last   []converge.Step                          // remove what no add-on uses any more; they run after everything else
 	Status func(ctx context.Context) []status.Layer // for `clusterup status`
 	Close  func()                                   // ends connections
+	// Revoke returns a step that deletes the grants that no add-on requests any more, as far as picks returns true.
+	Revoke func(picks func(Grant) bool) converge.Step
 }
+
+// Grant is a policy, role, token or user that clusterup created in Consul or Vault.
+type Grant struct {
+	Addon   string // that requested it; "" if that isn't recorded
+	IsLogin bool   // people log in with it, so no pod depends on it
+	User    string // of a login, if it is one person's: the user in Vault, the role in Consul
+}
+
+// AllGrants picks every grant.
+func AllGrants(Grant) bool { return true }
+
+// Skipped reports whether a run leaves the requests of an add-on as they are.
+type Skipped func(addon string) bool
+
+// Has calls s. A nil Skipped has no add-on.
+func (s Skipped) Has(addon string) bool { return s != nil && s(addon) }
 
 // Workloads stands, in Step.Follows, for the steps that start and stop the pods of the hook's add-on.
 const Workloads = "workloads"

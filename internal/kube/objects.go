@@ -170,27 +170,6 @@ func (c *Cluster) Edit(ctx context.Context, r Ref, version string, fields map[st
 	return nil
 }
 
-// FindInstance returns one object of the kind that a live CustomResourceDefinition defines,
-// among those that the label selector picks; a Ref without a name if there is none.
-func (c *Cluster) FindInstance(ctx context.Context, crd *unstructured.Unstructured, selector string) (Ref, error) {
-	versions, _, _ := unstructured.NestedSlice(crd.Object, "spec", "versions")
-	var kind schema.GroupVersionKind
-	resources := ServedBy(crd)
-	for one := range resources {
-		isStored := slices.ContainsFunc(versions, func(item any) bool {
-			version, ok := item.(map[string]any)
-			return ok && version["name"] == one.Version && version["storage"] == true
-		})
-		if isStored || kind.Empty() { // reading the stored version needs no conversion webhook
-			kind = one
-		}
-	}
-	if kind.Empty() {
-		return Ref{}, nil
-	}
-	return c.findOne(ctx, kind, resources[kind].GroupVersionResource, selector)
-}
-
 // FindSecret returns one Secret that the label selector picks, in any namespace; a Ref
 // without a name if there is none.
 func (c *Cluster) FindSecret(ctx context.Context, selector string) (Ref, error) {

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -39,27 +40,36 @@ type storedPointer struct {
 	Previous   string `json:"previous,omitempty"`
 	Fence      int64  `json:"fence"`
 	Attempt    int64  `json:"attempt"`
+	// Retained has the objects that the release lacks and that could not be pruned yet, without their manifests.
+	Retained []Entry `json:"retained,omitempty"`
 }
 
 // Current reads the pointer.
 func (l *Library) Current(ctx context.Context) (Pointer, error) {
+	pointer, _, err := l.readPointer(ctx)
+	return pointer, err
+}
+
+// readPointer also returns the retained objects.
+func (l *Library) readPointer(ctx context.Context) (Pointer, []Entry, error) {
 	data, version, err := l.Bucket.Get(ctx, currentKey)
 	switch {
 	case errors.Is(err, store.ErrNotFound):
-		return Pointer{}, nil
+		return Pointer{}, nil, nil
 	case err != nil:
-		return Pointer{}, fmt.Errorf("reading which release is current: %w", err)
+		return Pointer{}, nil, fmt.Errorf("reading which release is current: %w", err)
 	}
 	var p storedPointer
 	if err := json.Unmarshal(data, &p); err != nil || p.Kind != "Current" || p.Release != "" && !digestForm.MatchString(p.Release) {
-		return Pointer{}, hint.With(fmt.Errorf("reading which release is current: %s is damaged", currentKey),
+		return Pointer{}, nil, hint.With(fmt.Errorf("reading which release is current: %s is damaged", currentKey),
 			"restore it from a version of the bucket, or move it away: then objects that it would have pruned stay")
 	}
-	return Pointer{Digest: p.Release, Previous: p.Previous, Fence: p.Fence, Attempt: p.Attempt, version: version}, nil
+	pointer := Pointer{Digest: p.Release, Previous: p.Previous, Fence: p.Fence, Attempt: p.Attempt, version: version}
+	return pointer, p.Retained, nil
 }
 
 // Promote makes a release current, after it is applied and everything else in the inventory
-// was pruned. An empty digest means that all objects are deleted. It returns
+// was pruned or retained. An empty digest means that all objects are deleted. It returns
 // converge.ErrStale if another run has moved the pointer since the inventory was read, or
 // under a later lock than fence. If the release is current already, nothing is written.
 func (l *Library) Promote(ctx context.Context, digest string, was Inventory, fence int64) error {
@@ -75,7 +85,13 @@ func (l *Library) Promote(ctx context.Context, digest string, was Inventory, fen
 	if previous == digest || previous == "" {
 		previous = old.Previous
 	}
-	data, err := encodeJSON(storedPointer{APIVersion: apiVersion, Kind: "Current", Release: digest, Previous: previous, Fence: fence, Attempt: was.Attempt})
+	stored := storedPointer{
+		APIVersion: apiVersion, Kind: "Current", Release: digest, Previous: previous, Fence: fence, Attempt: was.Attempt,
+	}
+	if digest != "" {
+		stored.Retained = was.retained
+	}
+	data, err := encodeJSON(stored)
 	if err != nil {
 		return fmt.Errorf("promoting release %s: %w", digest, err)
 	}
@@ -171,10 +187,10 @@ func (l *Library) Attempt(ctx context.Context, digest string) error {
 }
 
 // Inventory lists the objects that may be in the cluster: those of the current release and
-// those of every attempt since then.
+// those of every attempt since then, and older ones that were retained.
 type Inventory struct {
 	Current Pointer
-	Refs    []Ref // without duplicates, the current release's first
+	Refs    []Ref // without duplicates, the current release's first; each with the add-on that had it last
 	Attempt int64 // the last attempt that is included; 0 when there was none
 
 	digests []string // of these releases without duplicates, the current one first
@@ -183,13 +199,17 @@ type Inventory struct {
 	origins map[Ref]Origin
 	current map[string]Entry // the add-ons of the current release
 	largest map[string]int   // the most objects that any of the releases has of each add-on
+
+	retained       []Entry // what Promote stores
+	hasNewRetained bool    // it differs from what is stored
 }
 
 // Origin says which releases an object comes from.
 type Origin struct {
-	Current bool // from the current release; else only from attempts that were not promoted
-	Tokens  bool // a Secret with values that come from tokens
-	Protect bool // its add-on protects it from pruning
+	Current  bool // from the current release; else retained, or from attempts that were not promoted
+	Retained bool // from a release before the current one
+	Tokens   bool // a Secret with values that come from tokens
+	Protect  bool // its add-on protects it from pruning
 }
 
 // Origin returns that of one of Refs.
@@ -204,6 +224,41 @@ func (i Inventory) Addons() []string {
 		}
 	}
 	return names
+}
+
+// Needs returns the add-ons that one needed in any of the releases.
+func (i Inventory) Needs(addon string) []string {
+	var needs []string
+	for _, entry := range i.entries {
+		if entry.Name == addon {
+			needs = append(needs, entry.Rules.Needs...)
+		}
+	}
+	return needs
+}
+
+// Retain returns an Inventory with which Promote keeps some of Refs in later inventories, instead of those that were
+// retained so far.
+func (i Inventory) Retain(refs []Ref) Inventory {
+	left := make(map[Ref]bool, len(refs))
+	for _, ref := range refs {
+		left[ref] = true
+	}
+	var retained []Entry
+	for _, entry := range i.entries {
+		kept := Entry{Name: entry.Name, Rules: Rules{Needs: entry.Rules.Needs, Protect: entry.Rules.Protect}}
+		for _, item := range entry.Inventory {
+			if left[entry.ref(item)] {
+				kept.Inventory = append(kept.Inventory, item)
+			}
+		}
+		isListed := slices.ContainsFunc(retained, func(other Entry) bool { return reflect.DeepEqual(other, kept) })
+		if len(kept.Inventory) > 0 && !isListed {
+			retained = append(retained, kept)
+		}
+	}
+	i.retained, i.hasNewRetained = retained, !reflect.DeepEqual(retained, i.retained)
+	return i
 }
 
 // Had returns how many objects an add-on has in the current release. If that lacks the
@@ -229,15 +284,16 @@ func (i Inventory) Digests() []string { return slices.Clone(i.digests) }
 // Knows reports whether the release is current or was attempted since.
 func (i Inventory) Knows(digest string) bool { return slices.Contains(i.digests, digest) }
 
-// Settled reports whether the release is current and no other was attempted since.
+// Settled reports whether the release is current, no other was attempted since, and Retain has changed nothing.
 func (i Inventory) Settled(digest string) bool {
 	isOther := func(d string) bool { return d != i.Current.Digest }
-	return i.Current.version != "" && i.Current.Digest == digest && !slices.ContainsFunc(i.digests, isOther)
+	return i.Current.version != "" && i.Current.Digest == digest && !slices.ContainsFunc(i.digests, isOther) &&
+		!i.hasNewRetained
 }
 
 // applied returns an Inventory without the objects.
 func (l *Library) applied(ctx context.Context) (Inventory, error) {
-	current, err := l.Current(ctx)
+	current, retained, err := l.readPointer(ctx)
 	if err != nil {
 		return Inventory{}, err
 	}
@@ -245,7 +301,7 @@ func (l *Library) applied(ctx context.Context) (Inventory, error) {
 	if err != nil {
 		return Inventory{}, fmt.Errorf("listing attempts: %w", err)
 	}
-	i := Inventory{Current: current, Attempt: current.Attempt}
+	i := Inventory{Current: current, Attempt: current.Attempt, retained: retained}
 	if current.Digest != "" {
 		i.digests = []string{current.Digest}
 	}
@@ -287,15 +343,31 @@ func (l *Library) Inventory(ctx context.Context) (Inventory, error) {
 	i.origins, i.current, i.largest = make(map[Ref]Origin), make(map[string]Entry), make(map[string]int)
 	for n, index := range indexes {
 		for _, entry := range index.Addons {
-			i.add(entry, i.digests[n] == i.Current.Digest)
+			i.add(entry, Origin{Current: i.digests[n] == i.Current.Digest})
+		}
+		if n == 0 { // the current release
+			for _, entry := range i.retained {
+				i.add(entry, Origin{Retained: true})
+			}
+		}
+	}
+	last := make(map[Ref]Ref, len(i.Refs))
+	for _, entry := range i.entries {
+		for _, item := range entry.Inventory {
+			last[entry.ref(item).identity()] = entry.ref(item)
+		}
+	}
+	for n, ref := range i.Refs {
+		if moved := last[ref.identity()]; moved.Addon != ref.Addon {
+			i.Refs[n] = moved
 		}
 	}
 	return i, nil
 }
 
-func (i *Inventory) add(entry Entry, current bool) {
+func (i *Inventory) add(entry Entry, from Origin) {
 	i.entries = append(i.entries, entry)
-	if current {
+	if from.Current {
 		i.current[entry.Name] = entry
 	}
 	i.largest[entry.Name] = max(i.largest[entry.Name], len(entry.Inventory))
@@ -305,7 +377,8 @@ func (i *Inventory) add(entry Entry, current bool) {
 		if !known {
 			i.Refs = append(i.Refs, ref)
 		}
-		origin.Current = origin.Current || current
+		origin.Current = origin.Current || from.Current
+		origin.Retained = origin.Retained || from.Retained
 		origin.Tokens = origin.Tokens || item.Kind == "Secret" && len(item.Tokens) > 0
 		origin.Protect = origin.Protect || entry.Rules.Protects(item.Kind, item.Name)
 		i.origins[ref.identity()] = origin

@@ -22,9 +22,10 @@ const runsPrefix = "runs/"
 
 // RunStart is written when a run begins to change something.
 type RunStart struct {
-	Operation string         `json:"operation"` // "create"
-	Who       string         `json:"who"`       // "ann@laptop"
-	Version   string         `json:"version"`   // of clusterup
+	Operation string         `json:"operation"`      // "create"
+	Only      []string       `json:"only,omitempty"` // the add-ons or steps of a partial run
+	Who       string         `json:"who"`            // "ann@laptop"
+	Version   string         `json:"version"`        // of clusterup
 	At        time.Time      `json:"at"`
 	Fence     int64          `json:"fence"`             // of the run lock
 	Release   string         `json:"release,omitempty"` // empty while tokens are missing

@@ -17,8 +17,7 @@ import (
 )
 
 // aclStep is consul/acl, which creates and updates what add-ons request, or consul/revoke,
-// which deletes what no add-on requests any more. consul/revoke runs after all other steps,
-// because pods may use it until then. Neither changes what others created in Consul.
+// which deletes what no add-on requests any more. Neither changes what others created in Consul.
 type aclStep struct {
 	*Cluster
 	before string // the step that makes Consul answer

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"clusterup.dev/clusterup/internal/converge"
+	"clusterup.dev/clusterup/internal/hook"
 	"clusterup.dev/clusterup/internal/secret"
 )
 
@@ -24,15 +25,19 @@ func (s *session) compare(ctx context.Context, live *acls, tokens []token) ([]ed
 	want := s.cluster.want
 	var edits []edit
 	for i, p := range want.policies {
-		edits = append(edits, comparePolicy(live.requested[i], p)...)
+		if !s.cluster.isSkipped(p.Description) {
+			edits = append(edits, comparePolicy(live.requested[i], p)...)
+		}
 	}
 	for _, r := range want.roles {
-		edits = append(edits, compareRole(live.roles, r)...)
+		if !s.cluster.isSkipped(r.Description) {
+			edits = append(edits, compareRole(live.roles, r)...)
+		}
 	}
 	for _, t := range tokens {
 		edits = append(edits, compareToken(live.tokens, t)...)
 	}
-	if want.byWhom != "" {
+	if want.byWhom != "" && !s.cluster.cfg.Skipped.Has(want.byWhom) {
 		edits = append(edits, compareAnonymous(live.tokens, want.anonymous)...)
 	}
 	var notYet error
@@ -48,7 +53,9 @@ func (s *session) compare(ctx context.Context, live *acls, tokens []token) ([]ed
 		}
 	}
 	for _, r := range want.rules {
-		edits = append(edits, compareRule(live.rules, r)...)
+		if !s.cluster.isSkipped(r.Description) {
+			edits = append(edits, compareRule(live.rules, r)...)
+		}
 	}
 	return edits, notYet
 }
@@ -56,10 +63,13 @@ func (s *session) compare(ctx context.Context, live *acls, tokens []token) ([]ed
 // leftovers returns the edits that delete what clusterup created and no add-on requests any
 // more. What others created has no mark and stays, and so do tokens from logins, which end
 // with their binding rule.
-func (s *session) leftovers(_ context.Context, live *acls, tokens []token) ([]edit, error) {
+func (s *session) leftovers(live *acls, tokens []token, picks func(hook.Grant) bool) []edit {
 	want := s.cluster.want
 	var edits []edit
-	remove := func(stage stage, subject string, apply apply) {
+	remove := func(description string, stage stage, subject string, apply apply) {
+		if s.cluster.isSkipped(description) || !picks(grantOf(description)) {
+			return
+		}
 		edits = append(edits, edit{change: converge.Change{Subject: converge.Ref{Name: subject}, Action: converge.Delete, Note: "no add-on requests it"}, stage: stage, apply: apply})
 	}
 	kept := map[string]bool{} // by id
@@ -71,28 +81,29 @@ func (s *session) leftovers(_ context.Context, live *acls, tokens []token) ([]ed
 	}
 	for _, r := range live.rules {
 		if isMarked(r.Description) && !kept[r.ID] {
-			remove(deleteRules, subjectOf(r), deleting((*api.ACL).BindingRuleDelete, r.ID))
+			remove(r.Description, deleteRules, subjectOf(r), deleting((*api.ACL).BindingRuleDelete, r.ID))
 		}
 	}
 	for _, t := range live.tokens {
 		if isMarked(t.Description) && t.AuthMethod == "" && !kept[t.AccessorID] && !manages(t.Policies) && !isCurrentUserToken(t, want.roles) {
-			remove(deleteTokens, "Consul token "+t.AccessorID+" ("+t.Description+")", deleteToken(t.AccessorID))
+			remove(t.Description, deleteTokens, "Consul token "+t.AccessorID+" ("+t.Description+")", deleteToken(t.AccessorID))
 		}
 	}
 	if live.method != nil && isMarked(live.method.Description) && s.cluster.cfg.Reviewer == nil {
-		remove(deleteTokens, "Consul auth method "+authMethod, deleting((*api.ACL).AuthMethodDelete, authMethod))
+		remove(live.method.Description, deleteTokens, "Consul auth method "+authMethod,
+			deleting((*api.ACL).AuthMethodDelete, authMethod))
 	}
 	for _, r := range live.roles {
 		if isMarked(r.Description) && !slices.ContainsFunc(want.roles, func(w api.ACLRole) bool { return w.Name == r.Name }) {
-			remove(deleteRoles, "Consul role "+r.Name, deleting((*api.ACL).RoleDelete, r.ID))
+			remove(r.Description, deleteRoles, "Consul role "+r.Name, deleting((*api.ACL).RoleDelete, r.ID))
 		}
 	}
 	for _, p := range live.policies {
 		if isMarked(p.Description) && !slices.ContainsFunc(want.policies, func(w api.ACLPolicy) bool { return w.Name == p.Name }) {
-			remove(deletePolicies, "Consul policy "+p.Name, deleting((*api.ACL).PolicyDelete, p.ID))
+			remove(p.Description, deletePolicies, "Consul policy "+p.Name, deleting((*api.ACL).PolicyDelete, p.ID))
 		}
 	}
-	return edits, nil
+	return edits
 }
 
 // createOrUpdate returns the edit that creates an object, or updates it if fields differ;

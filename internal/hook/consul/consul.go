@@ -68,6 +68,7 @@ type Config struct {
 	Pods   hook.Pods // of the servers
 	// Requests are those of all add-ons, consul's own among them.
 	Requests []Request
+	Skipped  hook.Skipped
 	// Reviewer returns what the auth method kubernetes needs; nil means that there is no
 	// auth method. Before Kubernetes has created the token, the error wraps
 	// converge.ErrNotYet.
@@ -141,13 +142,20 @@ func (c *Cluster) Steps() []converge.Step {
 }
 
 // Lastly returns the steps that run after all add-ons are applied: agents load a new CA,
-// and unused policies, tokens and keys are deleted.
+// and unused gossip keys are deleted.
 func (c *Cluster) Lastly() []converge.Step {
 	return []converge.Step{
 		{Name: AgentsStep, Follows: []string{hook.Workloads}, Plan: agentsStep{c}.Plan},
-		{Name: RevokeStep, Plan: aclStep{c, ACLStep, (*session).leftovers}.Plan},
 		{Name: RetireStep, Plan: retireStep{c}.Plan},
 	}
+}
+
+// Revoke returns consul/revoke for some grants: see hook.Hook.
+func (c *Cluster) Revoke(picks func(hook.Grant) bool) converge.Step {
+	differ := func(s *session, _ context.Context, live *acls, tokens []token) ([]edit, error) {
+		return s.leftovers(live, tokens, picks), nil
+	}
+	return converge.Step{Name: RevokeStep, Plan: aclStep{c, ACLStep, differ}.Plan}
 }
 
 // Close closes idle connections. The Cluster can still be used.
@@ -180,7 +188,7 @@ func Open(env hook.Environment, a *addon.Addon, call addon.Hook, cfg Config) (*h
 		return nil, nil, err
 	}
 	layer := func(ctx context.Context) []status.Layer { return []status.Layer{c.layer(ctx, env, a.Name)} }
-	return &hook.Hook{Steps: c.Steps(), Last: c.Lastly(), Status: layer, Close: c.Close}, c, nil
+	return &hook.Hook{Steps: c.Steps(), Last: c.Lastly(), Revoke: c.Revoke, Status: layer, Close: c.Close}, c, nil
 }
 
 // ParseLoginTTL returns the hook's argument loginTTL. It refuses what Consul would refuse.

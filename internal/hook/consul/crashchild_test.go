@@ -21,6 +21,7 @@ import (
 
 	"clusterup.dev/clusterup/internal/addon"
 	"clusterup.dev/clusterup/internal/converge"
+	"clusterup.dev/clusterup/internal/hook"
 	"clusterup.dev/clusterup/internal/hook/consul"
 	"clusterup.dev/clusterup/internal/secret"
 	"clusterup.dev/clusterup/internal/store"
@@ -106,7 +107,7 @@ func (r *crashRun) spec(id string) secret.Spec {
 // steps are the hook's, and those that it leaves for the end of a run.
 func (r *crashRun) steps() []converge.Step {
 	items := r.cluster.Steps()
-	for _, last := range r.cluster.Lastly() {
+	for _, last := range append(r.cluster.Lastly(), r.cluster.Revoke(hook.AllGrants)) {
 		last.After = []string{items[len(items)-1].Name}
 		items = append(items, last)
 	}

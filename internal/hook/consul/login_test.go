@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"clusterup.dev/clusterup/internal/converge"
+	"clusterup.dev/clusterup/internal/hook"
 	"clusterup.dev/clusterup/internal/hook/consul"
 	"clusterup.dev/clusterup/test/steptest"
 )
@@ -260,7 +261,19 @@ func TestRevoke(t *testing.T) {
 	}
 	revoke(`delete Consul binding rule "clusterup: app: apps/app" to role app`) // the doubled one
 	accessor, _ := w.tokens.Public("app/consul")
+	skipApp := func(cfg *consul.Config) { cfg.Skipped = func(addon string) bool { return addon == "app" } }
+	w.requests[1].Roles[0].Description = "changed"
+	if plan, err := step(t, w.cluster(t, skipApp), consul.ACLStep).Plan(t.Context()); err != nil || !plan.Empty() {
+		t.Errorf("a skipped add-on is updated: %+v, %v", plan, err)
+	}
 	w.requests = w.requests[:1]
+	if plan, err := w.cluster(t, skipApp).Revoke(hook.AllGrants).Plan(t.Context()); err != nil || !plan.Empty() {
+		t.Errorf("a skipped add-on is revoked: %+v, %v", plan, err)
+	}
+	ofOthers := func(g hook.Grant) bool { return g.Addon != "app" }
+	if plan, err := w.cluster(t).Revoke(ofOthers).Plan(t.Context()); err != nil || !plan.Empty() {
+		t.Errorf("the step of another add-on revokes: %+v, %v", plan, err)
+	}
 	revoke(
 		`delete Consul binding rule "clusterup: app: apps/app" to role app`,
 		"delete Consul token "+accessor+" (clusterup: app: an application)",

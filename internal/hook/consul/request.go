@@ -218,6 +218,19 @@ func mark(addon, description string) string {
 	return strings.TrimSuffix(ours+addon+": "+description, ": ") // it may have no description
 }
 
+// grantOf reads the mark in a description.
+func grantOf(description string) hook.Grant {
+	requester, _, _ := strings.Cut(strings.TrimPrefix(description, ours), ": ")
+	if role, isUser := strings.CutPrefix(requester, userMark); isUser {
+		return hook.Grant{IsLogin: true, User: role}
+	}
+	return hook.Grant{Addon: requester}
+}
+
+func (c *Cluster) isSkipped(description string) bool {
+	return c.cfg.Skipped.Has(grantOf(description).Addon)
+}
+
 func isMarked(description string) bool { return strings.HasPrefix(description, ours) }
 
 func unique(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }

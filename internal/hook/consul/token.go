@@ -27,7 +27,8 @@ type token struct {
 
 // wantedTokens returns the requested tokens with the ids that were chosen for them.
 func (s *session) wantedTokens() ([]token, error) {
-	tokens := slices.Clone(s.cluster.want.tokens)
+	isSkipped := func(t token) bool { return s.cluster.isSkipped(t.Description) }
+	tokens := slices.DeleteFunc(slices.Clone(s.cluster.want.tokens), isSkipped)
 	for i := range tokens {
 		t := &tokens[i]
 		value, _ := s.tokens.Secret(t.id)
@@ -97,8 +98,10 @@ func identities(services []*api.ACLServiceIdentity, nodes []*api.ACLNodeIdentity
 // A user's token has one role and no other rights. It is issued on demand and its secret is
 // stored nowhere, so add-ons don't request it. consul/revoke deletes it with its role.
 
+const userMark = "person with the role "
+
 func userToken(role string) *api.ACLToken {
-	return &api.ACLToken{Description: mark("person with the role "+role, ""), Roles: []*api.ACLLink{{Name: role}}}
+	return &api.ACLToken{Description: mark(userMark+role, ""), Roles: []*api.ACLLink{{Name: role}}}
 }
 
 // isUserToken reports whether a token was issued to the user with this role.

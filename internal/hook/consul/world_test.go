@@ -287,7 +287,7 @@ func step(t *testing.T, c *consul.Cluster, name string) converge.Step {
 			return item
 		}
 	}
-	for _, last := range c.Lastly() {
+	for _, last := range append(c.Lastly(), c.Revoke(hook.AllGrants)) {
 		if last.Name == name {
 			return last
 		}

@@ -59,9 +59,10 @@ func AddRecords(environment string, addons []Watched, sets [][]addon.Object) err
 		}
 	}
 	for i, a := range addons {
-		r := record{Ignore: a.Ignore}
+		r, name := record{Ignore: a.Ignore}, "clusterup-"+environment+"-"+a.Name
 		for _, o := range sets[i] {
-			if kube.RefOf(o.Unstructured).IsSecret() || ready.DeletesItself(o.Unstructured) {
+			isRecord := o.GetNamespace() == recordNamespace && o.GetName() == name // objects of a release have it
+			if isRecord || kube.RefOf(o.Unstructured).IsSecret() || ready.DeletesItself(o.Unstructured) {
 				continue
 			}
 			outline, err := apply.Outline(o.Unstructured)
@@ -78,7 +79,7 @@ func AddRecords(environment string, addons []Watched, sets [][]addon.Object) err
 		sets[i] = append(sets[i], addon.Object{File: a.Dir + "/manifests/fields.yaml", Unstructured: &unstructured.Unstructured{Object: map[string]any{
 			"apiVersion": "v1", "kind": "ConfigMap", "data": map[string]any{recordKey: string(text)},
 			"metadata": map[string]any{
-				"name": "clusterup-" + environment + "-" + a.Name, "namespace": recordNamespace,
+				"name": name, "namespace": recordNamespace,
 				"labels": map[string]any{addon.LabelManagedBy: "clusterup", addon.LabelAddon: a.Name, addon.LabelEnvironment: environment},
 			},
 		}}})

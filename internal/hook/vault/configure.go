@@ -13,6 +13,7 @@ import (
 
 	"clusterup.dev/clusterup/internal/converge"
 	"clusterup.dev/clusterup/internal/hint"
+	"clusterup.dev/clusterup/internal/hook"
 	"clusterup.dev/clusterup/internal/hook/vault/custody"
 	"clusterup.dev/clusterup/internal/store"
 )
@@ -147,6 +148,7 @@ type work struct {
 	escrow  *custody.Escrow
 	journal custody.Journal
 	items   []item
+	skipped hook.Skipped
 }
 
 // withWork calls do with a session at the active replica, with the first root token while that
@@ -156,7 +158,7 @@ func (v *Vault) withWork(ctx context.Context, do func(*work) error) error {
 	if err != nil {
 		return err
 	}
-	w := &work{}
+	w := &work{skipped: v.cfg.Skipped}
 	if w.escrow, w.journal, err = v.journal(ctx); err != nil {
 		return err
 	}
@@ -189,6 +191,7 @@ func (v *Vault) withWork(ctx context.Context, do func(*work) error) error {
 
 // plan compares the items with what they should be. Notices are about what only a person can correct.
 func (w *work) plan(ctx context.Context) (changes []converge.Change, notices []string, err error) {
+	w.items = slices.DeleteFunc(w.items, func(it item) bool { return w.skipped.Has(it.addon) })
 	list, err := w.session.listed(ctx, w.items)
 	if err != nil {
 		return nil, nil, err

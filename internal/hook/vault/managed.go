@@ -38,6 +38,7 @@ type item struct {
 	brief    string         // plans show this and not the fields
 	grants   []grant        // what clusterup's own policy has to allow for it
 	owned    bool           // it is deleted when nothing requests it any more
+	addon    string         // that requests it
 
 	// How a difference is corrected, if not by an update.
 	fixed        bool   // it is an error
@@ -106,7 +107,31 @@ func (v *Vault) managed() ([]item, error) {
 	items = slices.Concat(items, engines(all.Engines, v.cfg.Authority), methods(all.Auth))
 	items = append(items, v.otherPolicies(items)...)
 	v.allow(items)
+	addons := requesters(v.cfg.Requests)
+	for i := range items {
+		items[i].addon = cmp.Or(addons[items[i].path], owner)
+	}
 	return items, nil
+}
+
+// requesters returns the add-on that requests each path of the API.
+func requesters(requests []Request) map[string]string {
+	addons := map[string]string{}
+	for _, r := range requests {
+		for _, one := range r.Policies {
+			addons[policy(one.Name, "").path] = r.Addon
+		}
+		for _, one := range r.Roles {
+			addons[role(one, nil).path] = r.Addon
+		}
+		for _, one := range r.Certificates {
+			addons[pkiPath+"/roles/"+one.Name] = r.Addon
+		}
+		for _, one := range r.Users {
+			addons[login{userPath, one.Name}.path()] = r.Addon
+		}
+	}
+	return addons
 }
 
 // allow adds to clusterup's own policy what the items need. The policy's file allows what is always

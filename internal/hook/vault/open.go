@@ -28,7 +28,7 @@ func Open(env hook.Environment, a *addon.Addon, cfg Config) (*hook.Hook, *Vault)
 	cfg.Files, cfg.Namespace, cfg.Timeout = a.Files(), a.Namespace, time.Duration(a.Ready.Timeout)
 	v := New(cfg)
 	h := &hook.Hook{
-		Steps: v.Steps(), Last: []converge.Step{v.revokeStep()}, Close: v.Close,
+		Steps: v.Steps(), Revoke: v.revokeStep, Close: v.Close,
 		Status: func(ctx context.Context) []status.Layer { return v.layers(ctx, a.Name) },
 	}
 	if len(cfg.Senders) > 0 {

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"clusterup.dev/clusterup/internal/converge"
+	"clusterup.dev/clusterup/internal/hook"
 	"clusterup.dev/clusterup/internal/hook/vault/custody"
 )
 
@@ -28,15 +29,42 @@ const (
 	objectsHeader = "# Grants nothing. clusterup created these, and deletes what is no longer requested:\n"
 )
 
-// objects are paths of the API with what they are called in plans.
-type objects map[string]string
+// objects are the entries of the list, by their paths in the API.
+type objects map[string]object
+
+type object struct {
+	subject string // in plans
+	addon   string // that requested it; earlier versions didn't record it
+}
+
+// addonSeparator follows the subject in a line of the list.
+const addonSeparator = ", for add-on "
+
+func (o objects) has(path string) bool { return o[path].subject != "" }
 
 func (o objects) text() string {
 	text := objectsHeader
 	for _, path := range slices.Sorted(maps.Keys(o)) {
-		text += "# " + path + " " + o[path] + "\n"
+		text += strings.TrimSuffix("# "+path+" "+o[path].subject+addonSeparator+o[path].addon, addonSeparator) + "\n"
 	}
 	return text
+}
+
+// grant describes an entry. Pods log in with the auth method kubernetes, and people with the others.
+func (o objects) grant(path string) hook.Grant {
+	user, _ := loginAt(path)
+	isLogin := strings.HasPrefix(path, "auth/") && !strings.HasPrefix(path, "auth/kubernetes/")
+	return hook.Grant{Addon: o[path].addon, IsLogin: isLogin, User: user.name}
+}
+
+// isSkipped reports whether an entry belongs to a skipped add-on, or is an auth method with such an entry in it.
+func (o objects) isSkipped(path string, skipped hook.Skipped) bool {
+	for inner, entry := range o {
+		if (inner == path || strings.HasPrefix("sys/"+inner, path+"/")) && skipped.Has(entry.addon) {
+			return true
+		}
+	}
+	return false
 }
 
 // createdObjects reads the list.
@@ -50,7 +78,8 @@ func (s session) createdObjects(ctx context.Context) (objects, error) {
 	for line := range strings.Lines(strings.TrimPrefix(text, objectsHeader)) {
 		path, subject, ok := strings.Cut(strings.TrimSpace(strings.TrimPrefix(line, "#")), " ")
 		if ok && strings.Contains(path, "/") {
-			all[path] = subject
+			subject, addon, _ := strings.Cut(subject, addonSeparator)
+			all[path] = object{subject, addon}
 		}
 	}
 	return all, nil
@@ -65,7 +94,7 @@ func (s session) listed(ctx context.Context, items []item) (item, error) {
 	}
 	for _, it := range items {
 		if it.owned {
-			all[it.path] = it.subject
+			all[it.path] = object{it.subject, it.addon}
 		}
 	}
 	list := policy(ObjectsPolicy, all.text())
@@ -74,15 +103,18 @@ func (s session) listed(ctx context.Context, items []item) (item, error) {
 }
 
 // revokeStep deletes what clusterup created in Vault and no longer finds in the values
-// or in an add-on. It comes after pruning: until then a pod may use it.
-type revokeStep struct{ v *Vault }
+// or in an add-on.
+type revokeStep struct {
+	v     *Vault
+	picks func(hook.Grant) bool
+}
 
 func (s revokeStep) Plan(ctx context.Context) (plan converge.Plan, err error) {
 	err = s.v.withWork(ctx, func(w *work) error {
 		if w.journal.State != custody.Revoked {
 			return fmt.Errorf("a configured Vault: %w", converge.ErrNotYet)
 		}
-		left, err := w.leftover(ctx)
+		left, err := w.leftover(ctx, s.picks)
 		plan = left.plan()
 		return err
 	})
@@ -96,8 +128,10 @@ func (s revokeStep) Plan(ctx context.Context) (plan converge.Plan, err error) {
 
 // apply deletes what the plan names, and then takes it off the list.
 func (s revokeStep) apply(ctx context.Context, planned []converge.Change) error {
+	s.v.revoking.Lock()
+	defer s.v.revoking.Unlock()
 	return s.v.withWork(ctx, func(w *work) error {
-		left, err := w.leftover(ctx)
+		left, err := w.leftover(ctx, s.picks)
 		if err != nil {
 			return err
 		}
@@ -106,7 +140,7 @@ func (s revokeStep) apply(ctx context.Context, planned []converge.Change) error 
 		}
 		for _, path := range left.paths {
 			if err := w.session.remove(ctx, path); err != nil {
-				return fmt.Errorf("deleting %s: %w", left.listed[path], err)
+				return fmt.Errorf("deleting %s: %w", left.listed[path].subject, err)
 			}
 		}
 		if len(planned) == 0 {
@@ -125,7 +159,7 @@ type leftover struct {
 }
 
 // leftover reads the list, and which of what it has too much exists.
-func (w *work) leftover(ctx context.Context) (left leftover, err error) {
+func (w *work) leftover(ctx context.Context, picks func(hook.Grant) bool) (left leftover, err error) {
 	if left.listed, err = w.session.createdObjects(ctx); err != nil {
 		return left, err
 	}
@@ -134,10 +168,12 @@ func (w *work) leftover(ctx context.Context) (left leftover, err error) {
 		wanted[it.path] = true
 	}
 	left.kept = maps.Clone(left.listed)
-	maps.DeleteFunc(left.kept, func(path, _ string) bool { return !wanted[path] })
+	maps.DeleteFunc(left.kept, func(path string, _ object) bool {
+		return !wanted[path] && !left.listed.isSkipped(path, w.skipped) && picks(left.listed.grant(path))
+	})
 	mounts := w.session.listMounts(ctx)
 	for _, path := range slices.Sorted(maps.Keys(left.listed)) {
-		if left.kept[path] != "" {
+		if left.kept.has(path) {
 			continue
 		}
 		_, there, err := w.session.read(ctx, item{path: path}, mounts)
@@ -149,14 +185,14 @@ func (w *work) leftover(ctx context.Context) (left leftover, err error) {
 		}
 		switch {
 		case err != nil:
-			return left, fmt.Errorf("reading %s: %w", left.listed[path], err)
+			return left, fmt.Errorf("reading %s: %w", left.listed[path].subject, err)
 		case !there && !isUser: // the tokens of a user can outlive an interrupted deletion
 		case strings.HasPrefix(path, "sys/mounts/"):
 			left.notices = append(left.notices, fmt.Sprintf("%s is no longer requested and stays, because it may hold data: `vault secrets disable %s` deletes it",
-				left.listed[path], strings.TrimPrefix(path, "sys/mounts/")))
+				left.listed[path].subject, strings.TrimPrefix(path, "sys/mounts/")))
 		case shared:
 			left.notices = append(left.notices, fmt.Sprintf("%s is no longer requested and stays, because another administrator created users or roles in it: `vault auth disable %s` deletes it",
-				left.listed[path], method))
+				left.listed[path].subject, method))
 		default:
 			left.paths = append(left.paths, path)
 		}
@@ -172,7 +208,7 @@ func (s session) hasOthers(ctx context.Context, method string, listed objects) (
 		if err != nil {
 			return false, err
 		}
-		if slices.ContainsFunc(names, func(name string) bool { return listed[folder+name] == "" }) {
+		if slices.ContainsFunc(names, func(name string) bool { return !listed.has(folder + name) }) {
 			return true, nil
 		}
 	}
@@ -186,7 +222,7 @@ func (l leftover) plan() converge.Plan {
 		if _, is := loginAt(path); is {
 			note += "; it ends the tokens of this user"
 		}
-		plan.Changes = append(plan.Changes, converge.Change{Subject: converge.Ref{Name: l.listed[path]}, Action: converge.Delete, Note: note})
+		plan.Changes = append(plan.Changes, converge.Change{Subject: converge.Ref{Name: l.listed[path].subject}, Action: converge.Delete, Note: note})
 	}
 	if len(l.kept) < len(l.listed) {
 		plan.Changes = append(plan.Changes, converge.Change{Subject: converge.Ref{Name: "policy " + ObjectsPolicy}, Action: converge.Update, Note: objectsNote})

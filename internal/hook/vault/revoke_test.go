@@ -20,7 +20,7 @@ import (
 // request any more, is deleted, and that nothing else is.
 func testRevoke(t *testing.T, g *ground) {
 	w := g.newWorld(t, 1)
-	if plan, err := w.open(t).revokeStep().Plan(t.Context()); err != nil || plan.After != ConfigureStep {
+	if plan, err := w.open(t).revokeStep(hook.AllGrants).Plan(t.Context()); err != nil || plan.After != ConfigureStep {
 		t.Errorf("before Vault is configured: %+v, %v", plan, err)
 	}
 	const rules = `path "secret/data/shop" { capabilities = ["create", "read", "update"] }`
@@ -162,13 +162,36 @@ func testRevoke(t *testing.T, g *ground) {
 		}
 		w.revoke(t) // an engine is mentioned once
 	})
+	t.Run("each add-on is revoked alone", func(t *testing.T) {
+		skipping := func(name string) *Vault {
+			v := w.open(t)
+			v.cfg.Skipped = func(addon string) bool { return addon == name }
+			return v
+		}
+		w.Requests = []Request{root, shop}
+		if plan, err := (configureStep{skipping("shop")}).Plan(t.Context()); err != nil || !plan.Empty() {
+			t.Errorf("a skipped add-on is configured: %+v, %v", plan, err)
+		}
+		w.Requests = []Request{root, shop, users("jo")}
+		if _, err := run(t.Context(), w.open(t)); err != nil {
+			t.Fatal(err)
+		}
+		w.Requests = []Request{root}
+		if _, err := run(t.Context(), w.open(t)); err != nil {
+			t.Fatal(err)
+		}
+		isJo := func(g hook.Grant) bool { return g == hook.Grant{Addon: "users", IsLogin: true, User: "jo"} }
+		steptest.Run(t, func() converge.Step { return skipping("users").revokeStep(hook.AllGrants) })
+		steptest.Run(t, func() converge.Step { return w.open(t).revokeStep(isJo) })
+		w.revoke(t, "delete policy users")
+	})
 	t.Run("the step keeps the contract of a step", func(t *testing.T) {
 		w.Requests = []Request{root, shop}
 		if _, err := run(t.Context(), w.open(t)); err != nil {
 			t.Fatal(err)
 		}
 		w.Requests = []Request{root}
-		steptest.Run(t, func() converge.Step { return w.open(t).revokeStep() })
+		steptest.Run(t, func() converge.Step { return w.open(t).revokeStep(hook.AllGrants) })
 	})
 }
 
@@ -176,7 +199,7 @@ func testRevoke(t *testing.T, g *ground) {
 // left to do, and returns the notices.
 func (w *world) revoke(t *testing.T, want ...string) []string {
 	t.Helper()
-	step := w.open(t).revokeStep()
+	step := w.open(t).revokeStep(hook.AllGrants)
 	plan, err := step.Plan(t.Context())
 	if err != nil {
 		t.Fatal(err)

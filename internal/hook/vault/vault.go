@@ -43,6 +43,7 @@ type Config struct {
 	CheckLock func(ctx context.Context) error
 	Authority Authority       // issues the intermediates of pki engines
 	Requests  []Request       // of all add-ons; CheckRequests has passed them
+	Skipped   hook.Skipped    // add-ons whose requests stay as they are
 	Snapshots *snapshot.Store // of a Vault on raft
 
 	Cluster   Cluster
@@ -65,6 +66,8 @@ type Vault struct {
 
 	mu      sync.Mutex
 	clients map[string]*client // by pod UID; the map itself is never changed
+
+	revoking sync.Mutex // several steps rewrite the list in ObjectsPolicy
 }
 
 // ServerName is the name in Vault's certificate that every connection verifies.
@@ -94,9 +97,9 @@ func (v *Vault) deliverStep() converge.Step {
 	return converge.Step{Name: "vault/deliver", After: []string{InitStep}, Plan: deliverStep{v}.Plan}
 }
 
-// revokeStep returns vault/revoke, which comes after pruning.
-func (v *Vault) revokeStep() converge.Step {
-	return converge.Step{Name: "vault/revoke", Plan: revokeStep{v}.Plan}
+// revokeStep returns vault/revoke for some grants: see hook.Hook.
+func (v *Vault) revokeStep(picks func(hook.Grant) bool) converge.Step {
+	return converge.Step{Name: "vault/revoke", Plan: revokeStep{v, picks}.Plan}
 }
 
 // Close ends the connections.
