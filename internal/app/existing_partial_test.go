@@ -99,7 +99,7 @@ func brokenBlocksOnlyDependents(t *testing.T, w *world) {
 		w.removeManifest(t, "demo", fault.name)
 		w.level = fault.name
 		w.listAddons(t, slices.Delete(w.addons, 3, 4)...)
-		if err := w.try(t); err == nil || !strings.Contains(err.Error(), "blog/") {
+		if err := w.run(t, w.hold(t)); err == nil || !strings.Contains(err.Error(), "blog/") {
 			t.Errorf("%s: error %v", fault.name, err)
 		}
 		if w.hasBinding(t, fault.name) || w.has(t, fault.name) {
@@ -131,7 +131,7 @@ func accessEndsFirst(t *testing.T, w *world) {
 	}
 	w.manifest(t, "blog", "job", cronJob("default"))
 	w.manifest(t, "blog", "fault", neverReady)
-	if err := w.try(t); err == nil || w.hasBinding(t, "person") || !w.hasBinding(t, "pods") || !w.has(t, "blog") {
+	if err := w.run(t, w.hold(t)); err == nil || w.hasBinding(t, "person") || !w.hasBinding(t, "pods") || !w.has(t, "blog") {
 		t.Errorf("person: %t, pods: %t, error: %v", w.hasBinding(t, "person"), w.hasBinding(t, "pods"), err)
 	}
 	w.removeManifest(t, "blog", "fault")
@@ -152,7 +152,7 @@ func movedSurvives(t *testing.T, w *world) {
 	w.level = "moving"
 	w.writeEnvironment(t)
 	w.manifest(t, "blog", "fault", templateError)
-	if err := w.try(t); err == nil {
+	if err := w.run(t, w.hold(t)); err == nil {
 		t.Error("a template error is no error")
 	}
 	w.mustRunOnly(t, "demo")
@@ -186,7 +186,7 @@ func partialRun(t *testing.T, w *world) {
 	first := w.current(t)
 	w.manifest(t, "blog", "attempt", configMap("attempt"))
 	w.manifest(t, "blog", "fault", neverReady)
-	if err := w.try(t); err == nil {
+	if err := w.run(t, w.hold(t)); err == nil {
 		t.Fatal("blog is ready")
 	}
 

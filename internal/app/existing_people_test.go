@@ -106,7 +106,7 @@ func people(t *testing.T, w *world) {
 	if err != nil || len(all) != 2 || all[1].Access != "admin" || len(all[1].Unrevoked) != 1 || all[0].Unrevoked != nil {
 		t.Errorf("before the run: %+v, %v", all, err)
 	}
-	if err := w.try(t); err == nil {
+	if err := w.run(t, w.hold(t)); err == nil {
 		t.Error("a template error is no error")
 	}
 	if all, err = w.session(t).Users(ctx); err != nil || len(all) != 1 {
