@@ -81,6 +81,8 @@ func (s *Session) readCheckouts(ctx context.Context, planned []converge.Planned)
 		if parts, err := s.wantedParts(ctx); err == nil {
 			if wanted, err := release.New(s.Name(), parts, library.Key); err == nil {
 				inputs = checkout.OfRelease(wanted.Index)
+				addsAddon := slices.ContainsFunc(s.addonNames(), func(name string) bool { return !s.wasApplied(name) })
+				inputs.Skip(sortedKeys(s.skipped), addsAddon || len(s.removedAddons()) > 0)
 			}
 		}
 	}

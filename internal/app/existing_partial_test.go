@@ -79,7 +79,7 @@ func brokenBlocksOnlyDependents(t *testing.T, w *world) {
 		{"unready", "", neverReady},
 		{"invalid", "", "{apiVersion: v1, kind: ConfigMap, metadata: {name: Not_A_Name}}"},
 		{"template", "", templateError},
-		{"lint", "", "{apiVersion: v1, kind: ConfigMap, metadata: {name: wrong}, date: {}}"},
+		{"lint", "", "{apiVersion: v1, kind: ConfigMap, metadata: {name: wrong}, date: {a: b}}"},
 		{"token", "\ntokens: [{name: key, kind: given}]", ""},
 	}
 	w.addSmall(t, "blog", "reader")

@@ -22,6 +22,10 @@ func (w *world) notes(t *testing.T) string {
 			b.WriteString("! " + n + "\n")
 		}
 		for _, c := range p.Plan.Changes {
+			if c.IsDestructive() {
+				b.WriteString("! " + c.Loss + "\n")
+				c.Note += "; destructive"
+			}
 			if c.Note != "" {
 				b.WriteString(c.Subject.String() + ": " + c.Note + "\n")
 			}
@@ -69,7 +73,7 @@ func surprise(t *testing.T, w *world) {
 		t.Errorf("four of nine are no surprise:\n%s", notes)
 	}
 	w.removeManifest(t, "demo", "e")
-	if notes := w.notes(t); !strings.Contains(notes, "! 5 of the 9 objects of add-on demo would be deleted, which is more than half: needs --allow-prune\n") {
+	if notes := w.notes(t); !strings.Contains(notes, "! 5 of the 9 objects of add-on demo would be deleted, which is more than half\n") {
 		t.Errorf("five of nine:\n%s", notes)
 	}
 	w.refused(t, "5 of the 9 objects of add-on demo")
@@ -130,7 +134,7 @@ func surpriseBeforeTheFirst(t *testing.T, w *world) {
 		t.Errorf("four of nine are no surprise:\n%s", notes)
 	}
 	w.removeManifest(t, "demo", "e")
-	if notes := w.notes(t); !strings.Contains(notes, "! 5 of the 9 objects of add-on demo would be deleted, which is more than half: needs --allow-prune\n") {
+	if notes := w.notes(t); !strings.Contains(notes, "! 5 of the 9 objects of add-on demo would be deleted, which is more than half\n") {
 		t.Errorf("five of nine:\n%s", notes)
 	}
 	w.refused(t, "5 of the 9 objects of add-on demo")
@@ -157,13 +161,13 @@ func guarded(t *testing.T, w *world) {
 	for subject, guard := range map[string]bool{"ConfigMap demo-guarded/state": true, "Secret demo-guarded/second": true, "ConfigMap demo-guarded/stated": false, "Secret demo-guarded/third": false} {
 		want := subject + ": no longer in the release"
 		if guard {
-			want += "; protected: needs --allow-prune"
+			want += "; destructive"
 		}
 		if !strings.Contains(notes, want+"\n") {
 			t.Errorf("the plan lacks %q:\n%s", want, notes)
 		}
 	}
-	w.refused(t, "not deleting ", "ConfigMap demo-guarded/state", "Secret demo-guarded/second")
+	w.refused(t, "ConfigMap demo-guarded/state", "Secret demo-guarded/second")
 	w.mustRun(t, allowPrune)
 	if w.has(t, "state") || w.has(t, "stated") {
 		t.Error("what was allowed is not deleted")

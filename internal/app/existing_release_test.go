@@ -122,7 +122,7 @@ func protectedStay(t *testing.T, w *world) {
 	w.mustRun(t)
 	w.removeManifest(t, "demo", "second")
 	err := w.run(t, w.hold(t))
-	if err == nil || !strings.Contains(err.Error(), "not deleting Namespace second-protected") || !strings.Contains(hint.Of(err), "--allow-prune") {
+	if err == nil || !strings.Contains(err.Error(), "delete Namespace second-protected") || !strings.Contains(hint.Of(err), "--allow-prune") {
 		t.Errorf("error %v, hint %q", err, hint.Of(err))
 	}
 	w.mustRun(t, allowPrune)

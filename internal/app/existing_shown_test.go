@@ -29,7 +29,7 @@ func shownWithoutTokens(t *testing.T, w *world) {
 	w.addons = []string{"demo", "late"}
 	w.writeEnvironment(t)
 	notes := w.notes(t)
-	for _, want := range []string{"/plain: add-on old was removed\n", "/sealed: add-on old was removed; protected: needs --allow-prune\n"} {
+	for _, want := range []string{"/plain: add-on old was removed\n", "/sealed: add-on old was removed; destructive\n"} {
 		if !strings.Contains(notes, want) {
 			t.Errorf("the plan lacks %q:\n%s", want, notes)
 		}

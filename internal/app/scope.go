@@ -163,17 +163,11 @@ func (s *Session) skip(ctx context.Context, skipped map[string]error) error {
 		s.App = &narrowed
 		return nil
 	}
-	inventory, err := s.appliedInventory(ctx)
+	current, err := s.currentRelease(ctx)
 	if err != nil {
 		return err
 	}
-	if inventory.Current.Digest != "" {
-		current, err := s.fetchNamed(ctx, inventory.Current.Digest)
-		if err != nil {
-			return err
-		}
-		narrowed.currentParts = current.Parts
-	}
+	narrowed.currentParts = current.Parts
 	missing, err := s.keeper.Missing(ctx, s.specs)
 	if err != nil {
 		return err

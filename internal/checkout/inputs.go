@@ -27,6 +27,16 @@ func OfRelease(index release.Index) Inputs {
 	return inputs
 }
 
+// Skip removes the add-ons that a run doesn't apply, and with them the list of add-ons unless the run changes it.
+func (i Inputs) Skip(addons []string, changesList bool) {
+	for _, name := range addons {
+		delete(i, "add-on "+name)
+	}
+	if len(addons) > 0 && !changesList {
+		delete(i, "spec.addons")
+	}
+}
+
 // AddSettings adds an input that a release doesn't have: settings, which are values as YAML has them, and the
 // Terraform files and policies in a folder, which may be nil. The digest is keyed, so it confirms no guess.
 func (i Inputs) AddSettings(key secret.Value, name string, folder fs.FS, settings ...any) {

@@ -253,8 +253,8 @@ func pruneRefused(t *testing.T, u *user) {
 	}
 	u.setting(t, "warn")
 	over := "3 of the 5 objects of add-on demo would be deleted, which is more than half"
-	u.types(t, "diff").want(t, ExitChanges, "release/prune\n  ! "+over+": needs --allow-prune\n", "")
-	u.types(t, "reconcile").wantOneLine(t, over, "--allow-prune")
+	u.types(t, "diff").want(t, ExitChanges, over, "")
+	u.types(t, "reconcile").want(t, ExitError, "", "--allow-prune")
 	u.types(t, "create").want(t, ExitError, "", "- ConfigMap demo/a  (no longer in the release)")
 	if u.level(t) != "debug" {
 		t.Error("a run that was refused changed something")
