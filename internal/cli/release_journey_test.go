@@ -300,7 +300,7 @@ func oneFails(t *testing.T, u *user) {
 	if blocked != 9 { // with the prune steps of the two, which were attempted by now
 		t.Errorf("%+v", finish.Steps)
 	}
-	u.types(t, "diff", "--only", "").wantOneLine(t, "a name is empty")
+	u.types(t, "diff", "--only", "").want(t, ExitError, "", "a name is empty")
 	u.types(t, "reconcile", "--only", "good", "--only", "demo").want(t, ExitOK, "", "release/promote")
 	u.types(t, "diff", "--only", "demo,good").want(t, ExitOK, "nothing to do\n", "")
 	u.typesFirst(t, "history", "--last", "1").want(t, ExitOK, "reconcile --only good,demo", "")
