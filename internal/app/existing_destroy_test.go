@@ -45,6 +45,11 @@ func (s *Session) Destroy(ctx context.Context, purge bool, observe func(converge
 	if err != nil {
 		return "", err
 	}
+	for _, p := range destruction.Planned {
+		for _, notice := range p.Plan.Notices {
+			s.say("%s", notice)
+		}
+	}
 	return destruction.Apply(ctx, observe)
 }
 

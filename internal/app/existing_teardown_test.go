@@ -205,7 +205,8 @@ func destroyDeletesOwnClaims(t *testing.T, w *world) {
 	const spec = "spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}"
 	claims := w.namespacePath() + "/persistentvolumeclaims/"
 	claim := func(name, app string) {
-		w.putByHand(t, claims+name, "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {labels: {app: "+app+"}}, "+spec+"}")
+		w.putByHand(t, claims+name,
+			"{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {labels: {app: "+app+"}}, "+spec+"}")
 	}
 	w.putByHand(t, w.namespacePath(), "{apiVersion: v1, kind: Namespace, metadata: {labels: {team: data}}}")
 	sets := []string{"db", "gone"}

@@ -93,7 +93,9 @@ func (s *Session) withOutputs(ctx context.Context, tokens *secret.Set) (_ *secre
 // changesOutput reports whether Terraform's plan changes an output and isn't applied yet.
 func (s *Session) changesOutput(name string) bool {
 	plan := s.notApplied.Load()
-	return plan != nil && slices.ContainsFunc(plan.Changes, func(c converge.Change) bool { return c.Subject == terraform.OutputRef(name) })
+	return plan != nil && slices.ContainsFunc(plan.Changes, func(c converge.Change) bool {
+		return c.Subject == terraform.OutputRef(name)
+	})
 }
 
 // outputHalves returns a sensitive output as a secret text, and another one in JSON.

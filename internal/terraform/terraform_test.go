@@ -183,7 +183,8 @@ func TestPlanApplyOutputsDestroy(t *testing.T) {
 		{Subject: converge.Ref{Name: "terraform_data.first"}, Action: converge.Update},
 		{Subject: converge.Ref{Name: "terraform_data.second"}, Action: converge.Replace, Risk: converge.Destructive},
 	}
-	if diff := cmp.Diff(want, next.Changes, cmpopts.IgnoreFields(converge.Change{}, "Note", "Loss", "Precondition")); diff != "" {
+	details := cmpopts.IgnoreFields(converge.Change{}, "Note", "Loss", "Precondition")
+	if diff := cmp.Diff(want, next.Changes, details); diff != "" {
 		t.Error(diff)
 	}
 	ctx, said = listen(t.Context())
