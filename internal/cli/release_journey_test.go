@@ -156,7 +156,7 @@ func releaseDamaged(t *testing.T, u *user) {
 		t.Fatal(err)
 	}
 	put := func(key string, data []byte) {
-		if err := b.Signed(signing.Sign).Put(t.Context(), key, data); err != nil {
+		if err := b.OwnedBy(store.Owner{Environment: "team"}).Signed(signing.Sign).Put(t.Context(), key, data); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -222,7 +222,7 @@ func wentBack(t *testing.T, u *user) {
 
 // An object of the release that is damaged is stored again by the run that renders it.
 func releaseRestored(t *testing.T, u *user) {
-	b := u.bucket(t)
+	b := u.bucket(t).OwnedBy(store.Owner{Environment: "team"})
 	var current app.Release
 	fromJSON(t, u.typesFirst(t, "release show", "-o", "json"), &current)
 	for _, key := range []string{"objects/sha256/" + current.Addons[0].Objects + ".jsonl", "releases/" + current.Digest + ".json"} {
@@ -239,6 +239,14 @@ func releaseRestored(t *testing.T, u *user) {
 			t.Errorf("%s is not as it was: %v", key, err)
 		}
 		u.types(t, "diff").want(t, ExitOK, "nothing to do\n", "")
+
+		// Another program's object is refused instead, until it is moved away.
+		u.s3.Put(t, "team/"+key, "other")
+		u.typesFirst(t, "reconcile").wantOneLine(t, key+" ", "move it away")
+		if err := u.bucket(t).Delete(t.Context(), key); err != nil {
+			t.Fatal(err)
+		}
+		u.typesFirst(t, "reconcile").want(t, ExitOK, "", "")
 	}
 }
 
