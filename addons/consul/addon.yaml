@@ -12,7 +12,7 @@ values:
   logLevel: info
   dns:
     enabled: true # names of consul, for every pod
-    coredns: {namespace: kube-system, configMap: coredns}
+    coredns: {namespace: kube-system, configMap: coredns, manage: true}
   storage:
     size: 2Gi
     className: "" # the cluster's default
@@ -88,7 +88,7 @@ hooks:
       loginTTL: "{{ .Values.loginTTL }}"
   - use: consul.dns
     with:
-      enabled: "{{ .Values.dns.enabled }}"
+      enabled: "{{ and .Values.dns.enabled .Values.dns.coredns.manage }}"
       service: consul-dns
       namespace: "{{ .Values.dns.coredns.namespace }}"
       configMap: "{{ .Values.dns.coredns.configMap }}"

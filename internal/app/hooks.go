@@ -56,7 +56,7 @@ func openDNS(s *Session, c chosen, call addon.Hook) (*hook.Hook, error) {
 	if s.mode == removing && s.local != nil {
 		env.Cluster = func(context.Context) (*kube.Cluster, error) { return nil, converge.ErrNotYet }
 	}
-	return dns.Open(env, c.Addon, call), nil
+	return dns.Open(env, c.Addon, call, binding, s.local != nil), nil
 }
 
 func (s *Session) hookEnvironment() hook.Environment {

@@ -164,6 +164,9 @@ func (l *list) hooks(name string, hooks []*hook.Hook) {
 		for _, step := range h.Beside {
 			l.add(step)
 		}
+		for _, step := range h.Trailing {
+			l.add(step, l.last[name]...)
+		}
 	}
 }
 

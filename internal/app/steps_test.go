@@ -86,6 +86,13 @@ func TestListStandsOnItsNeeds(t *testing.T) {
 	last := ground(t, items, promote)
 	for i, item := range items {
 		name := item.Name
+		if strings.HasPrefix(name, "consul/dns") { // a cluster's DNS blocks nothing, and nothing blocks its repair
+			needs := ground(t, items, name)
+			if last[name] || !needs[binding] || needs["consul/ready"] != (name == "consul/dns") {
+				t.Errorf("%s depends on %v; promote depends on it: %v", name, needs, last[name])
+			}
+			continue
+		}
 		lastly := ground(t, items, name)[prune] || strings.Contains(name, "/prune") || strings.Contains(name, "/revoke") // what is taken away when nobody uses it any more
 		if strings.HasPrefix(name, "consul/") && !lastly && !vault[name] {
 			t.Errorf("vault/apply does not stand on %s", name)

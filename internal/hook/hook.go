@@ -44,6 +44,9 @@ type Hook struct {
 	Close  func()                                   // ends connections
 	// Revoke returns a step that deletes the grants that no add-on requests any more, as far as picks returns true.
 	Revoke func(picks func(Grant) bool) converge.Step
+
+	// Trailing steps run after the Steps of all the add-on's hooks, and no other add-on waits for them.
+	Trailing []converge.Step
 }
 
 // Grant is a policy, role, token or user that clusterup created in Consul or Vault.

@@ -6,9 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
-
-	"github.com/coredns/caddy/caddyfile"
 )
 
 // corefile is a Corefile split at clusterup's block. Joined, the parts are the text.
@@ -100,53 +99,37 @@ func environmentOf(block string) string {
 	return name
 }
 
-// serverBlocks returns the keys of all server blocks in a Corefile: ".:53", "example.org".
-// It uses CoreDNS's lexer, but not its parser, which would import files of this machine.
+// serverBlocks returns the keys of the server blocks in a Corefile itself, without imports: ".:53", "example.org".
 func serverBlocks(text string) ([]string, error) {
-	d := caddyfile.NewDispenser("Corefile", strings.NewReader(text))
-	keys, open, depth := []string{}, 0, 0 // open counts keys whose block hasn't begun
-	for d.Next() {
-		token := d.Val()
-		switch {
-		case token == "{":
-			if depth == 0 && open == 0 {
-				return nil, fmt.Errorf("line %d: a block without a key", d.Line())
-			}
-			depth, open = depth+1, 0
-		case token == "}":
-			if depth--; depth < 0 {
-				return nil, fmt.Errorf("line %d: a brace too many", d.Line())
-			}
-		case depth > 0:
-		case token == "import" && open == 0:
-			for d.NextArg() { // a file with whole blocks
-			}
-		default:
-			keys, open = append(keys, strings.TrimSuffix(token, ",")), open+1
+	c, err := parse(text, nil)
+	keys := []string{}
+	for _, key := range c.keys {
+		keys = append(keys, key.text)
+	}
+	return keys, err
+}
+
+// dnsPort is the port of clusterup's block, and the default of CoreDNS.
+const dnsPort = 53
+
+// splitKey returns the zone and the port of a server block's key, as CoreDNS compares them. The port is 0 for
+// other protocols than plain DNS.
+func splitKey(key string, defaultPort int) (zone string, port int) {
+	zone, port = strings.TrimPrefix(strings.ToLower(key), "dns://"), defaultPort
+	if strings.Contains(zone, "://") {
+		return zone, 0
+	}
+	if at := strings.LastIndex(zone, ":"); at >= 0 {
+		if number, err := strconv.Atoi(zone[at+1:]); err == nil {
+			zone, port = zone[:at], number
 		}
 	}
-	switch {
-	case depth > 0:
-		return nil, errors.New("a brace is missing at its end")
-	case open > 0:
-		return nil, fmt.Errorf("the block of %s has no braces", keys[len(keys)-1])
-	}
-	return keys, nil
+	return strings.TrimSuffix(zone, "."), port
 }
 
 // servesDomain reports whether the key of a server block means the domain, on the port of
 // plain DNS. A subdomain may have a block of its own.
 func servesDomain(key string) bool {
-	key = strings.ToLower(key)
-	if scheme, rest, found := strings.Cut(key, "://"); found {
-		if scheme != "dns" {
-			return false
-		}
-		key = rest
-	}
-	host, port := key, "53"
-	if at := strings.LastIndex(key, ":"); at >= 0 {
-		host, port = key[:at], key[at+1:]
-	}
-	return strings.TrimSuffix(host, ".") == domain && port == "53"
+	zone, port := splitKey(key, dnsPort)
+	return zone == domain && port == dnsPort
 }

@@ -6,6 +6,9 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
+
+	"clusterup.dev/clusterup/internal/converge"
 )
 
 // kubeadms is a Corefile as kubeadm writes it.
@@ -32,7 +35,10 @@ const kubeadms = `.:53 {
 `
 
 func dns() *DNS {
-	return &DNS{Addon: "consul", Environment: "dev", Object: "ConfigMap kube-system/coredns", Service: "Service consul/consul-dns", Wanted: true}
+	return &DNS{
+		Addon: "consul", Environment: "dev", Service: "Service consul/consul-dns", Wanted: true, IsLocal: true,
+		Object: converge.Ref{Kind: "ConfigMap", Namespace: "kube-system", Name: "coredns"}, Timeout: time.Minute,
+	}
 }
 
 // set and unset are what the step does to a text.

@@ -32,11 +32,15 @@ const (
 // DNS is Consul's domain in one cluster's CoreDNS.
 type DNS struct {
 	Cluster     Cluster
-	Addon       string // that has the Service: "consul"
-	Environment string // in the first mark
-	Object      string // with the Corefile: "ConfigMap kube-system/coredns"
-	Service     string // that names are forwarded to: "Service consul/consul-dns"
-	Wanted      bool   // false removes the block
+	Addon       string       // that has the Service: "consul"
+	Environment string       // in the first mark
+	Object      converge.Ref // with the Corefile: "ConfigMap kube-system/coredns"
+	Service     string       // that names are forwarded to: "Service consul/consul-dns"
+	Wanted      bool         // false removes the block
+	// IsLocal says that clusterup installed this CoreDNS, which is known to load the block. Unless the Corefile
+	// imports files, a run doesn't wait for it.
+	IsLocal bool
+	Timeout time.Duration // for CoreDNS to load the block
 }
 
 // Cluster reads and writes Kubernetes objects. Before there is a cluster, its errors wrap
@@ -46,8 +50,10 @@ type Cluster interface {
 	Address(ctx context.Context) (string, error)
 	// Corefile returns fs.ErrNotExist if there is no ConfigMap with a Corefile.
 	Corefile(ctx context.Context) (File, error)
-	// Replace returns converge.ErrStale if the Corefile isn't old any more.
-	Replace(ctx context.Context, old File, text string) error
+	// Replace writes Text and IsUnverified. It returns converge.ErrStale if the Corefile has another Version.
+	Replace(ctx context.Context, file File) error
+	// Containers returns the containers that mount the Corefile, in pods and in the templates of future pods.
+	Containers(ctx context.Context) ([]Container, error)
 	// Servers lists the ready pods of CoreDNS.
 	Servers(ctx context.Context) ([]string, error)
 	// Dial connects to the DNS port of a pod, over TCP.
@@ -59,19 +65,27 @@ type File struct {
 	Text    string
 	Version string    // resourceVersion
 	Written time.Time // by clusterup; zero if it never did
+	// IsUnverified says that a run wrote the block and hasn't observed yet that CoreDNS loaded it.
+	IsUnverified bool
 }
 
 // Open returns the hook consul.dns of an add-on: it forwards Consul's names from the
-// cluster's CoreDNS to a Service.
-func Open(env hook.Environment, a *addon.Addon, call addon.Hook) *hook.Hook {
+// cluster's CoreDNS to a Service. The step named bound has to come before any write to the cluster; for isLocal,
+// see DNS.IsLocal.
+func Open(env hook.Environment, a *addon.Addon, call addon.Hook, bound string, isLocal bool) *hook.Hook {
 	cluster := coreDNS{
 		Environment: env,
 		file:        kube.Ref{APIVersion: "v1", Kind: "ConfigMap", Namespace: call.Text("namespace"), Name: call.Text("configMap")},
 		service:     kube.Ref{APIVersion: "v1", Kind: "Service", Namespace: a.Namespace, Name: call.Text("service")},
 	}
-	d := &DNS{Cluster: cluster, Addon: a.Name, Environment: env.Name, Object: cluster.file.String(), Service: cluster.service.String()}
+	d := &DNS{
+		Cluster: cluster, Addon: a.Name, Environment: env.Name, IsLocal: isLocal, Timeout: maxLoadTime,
+		Object: cluster.file.Subject(), Service: cluster.service.String(),
+	}
 	d.Wanted, _ = call.With["enabled"].(bool)
-	h := &hook.Hook{Steps: []converge.Step{d.Step()}}
+	repair, forward := d.RepairStep(), d.Step()
+	repair.After, forward.After = []string{bound}, []string{repair.Name}
+	h := &hook.Hook{Beside: []converge.Step{repair}, Trailing: []converge.Step{forward}}
 	if d.Wanted {
 		h.Status = func(ctx context.Context) []status.Layer { return []status.Layer{d.layer(ctx)} }
 	}
@@ -87,13 +101,19 @@ type coreDNS struct {
 // corefileKey is the Corefile's key in the ConfigMap.
 const corefileKey = "Corefile"
 
+// unverifiedAnnotation of the ConfigMap stores File.IsUnverified, so that the next run continues a killed one.
+const unverifiedAnnotation = "clusterup.dev/unverified"
+
+// podSelector has the labels of CoreDNS in distributions of Kubernetes and in its chart.
+const podSelector = "k8s-app in (kube-dns,coredns)"
+
 func (c coreDNS) Address(ctx context.Context) (string, error) {
 	cluster, err := c.Cluster(ctx)
 	if err != nil {
 		return "", err
 	}
 	live, err := cluster.Get(ctx, c.service)
-	if err != nil || live == nil {
+	if err != nil || live == nil || live.GetDeletionTimestamp() != nil { // the next one gets another address
 		return "", err
 	}
 	address, _, _ := unstructured.NestedString(live.Object, "spec", "clusterIP")
@@ -116,6 +136,7 @@ func (c coreDNS) Corefile(ctx context.Context) (file File, err error) {
 		return file, fs.ErrNotExist
 	}
 	file.Version = live.GetResourceVersion()
+	_, file.IsUnverified = live.GetAnnotations()[unverifiedAnnotation]
 	for _, entry := range live.GetManagedFields() {
 		if entry.Manager == kube.Manager && entry.Time != nil {
 			file.Written = entry.Time.Time
@@ -124,12 +145,19 @@ func (c coreDNS) Corefile(ctx context.Context) (file File, err error) {
 	return file, nil
 }
 
-func (c coreDNS) Replace(ctx context.Context, was File, text string) error {
+func (c coreDNS) Replace(ctx context.Context, file File) error {
 	cluster, err := c.Cluster(ctx)
 	if err != nil {
 		return err
 	}
-	if err := cluster.Edit(ctx, c.file, was.Version, map[string]any{"data": map[string]any{corefileKey: text}}); err != nil {
+	annotations := map[string]any{unverifiedAnnotation: nil}
+	if file.IsUnverified {
+		annotations[unverifiedAnnotation] = domain
+	}
+	if err := cluster.Edit(ctx, c.file, "", map[string]any{
+		"metadata": map[string]any{"resourceVersion": file.Version, "annotations": annotations},
+		"data":     map[string]any{corefileKey: file.Text},
+	}); err != nil {
 		return err
 	}
 	// A kubelet updates mounted files at once if the pod changes, and otherwise within 90 seconds.
@@ -142,13 +170,12 @@ func (c coreDNS) Replace(ctx context.Context, was File, text string) error {
 	return nil
 }
 
-// Servers lists the pods of CoreDNS by the label that they have in every distribution.
 func (c coreDNS) Servers(ctx context.Context) ([]string, error) {
 	cluster, err := c.Cluster(ctx)
 	if err != nil {
 		return nil, err
 	}
-	pods, err := cluster.Pods(ctx, c.file.Namespace, "k8s-app=kube-dns")
+	pods, err := cluster.Pods(ctx, c.file.Namespace, podSelector)
 	if err != nil {
 		return nil, err
 	}
@@ -162,8 +189,7 @@ func (c coreDNS) Servers(ctx context.Context) ([]string, error) {
 }
 
 func (c coreDNS) Dial(ctx context.Context, pod string) (net.Conn, error) {
-	const port = 53
-	return c.Environment.Dial(ctx, c.file.Namespace, pod, port)
+	return c.Environment.Dial(ctx, c.file.Namespace, pod, dnsPort)
 }
 
 // Status is what the CoreDNS pods answer to a query for consulName.
@@ -179,7 +205,7 @@ type Status struct {
 func (s Status) Whole() bool { return s.Servers > 0 && s.Answering == s.Servers }
 
 // Loading reports whether the pods may not have loaded the Corefile yet.
-func (s Status) Loading() bool { return s.Block && s.Age > 0 && s.Age < maxLoadTime }
+func (s Status) Loading() bool { return s.Servers > 0 && s.Block && s.Age > 0 && s.Age < maxLoadTime }
 
 // maxLoadTime is the sum of what a kubelet needs to update a mounted ConfigMap (90 s) and
 // of the interval in which CoreDNS checks it (45 s), and some reserve.
@@ -248,7 +274,15 @@ func (d *DNS) layer(ctx context.Context) status.Layer {
 	}
 	row := status.Layer{Name: name, Healthy: s.Whole() || s.Loading(), DNS: s.Facts()}
 	row.Summary = fmt.Sprintf("%d of %d CoreDNS answering for %s", s.Answering, s.Servers, consulName)
+	conflict, err := d.findConflict(ctx)
 	switch {
+	case err != nil:
+		return status.Failed(name, err)
+	case conflict != "":
+		row.Healthy, row.Summary = false, "CoreDNS can't start with its configuration"
+		row.Detail = conflict + "; `clusterup reconcile` removes clusterup's block"
+	case s.Servers == 0:
+		row.Summary = noServer
 	case s.Whole():
 	case s.Loading():
 		row.Summary = "CoreDNS is loading its new file for " + consulName

@@ -37,7 +37,11 @@ func TestRealCoreDNS(t *testing.T) {
 	path := run("front", mine, testservers.Answers(fmt.Sprintf("http://127.0.0.1:%d/health", health)))
 
 	f := &fake{text: mine, address: fmt.Sprintf("127.0.0.1:%d", upstream), servers: map[string]string{"coredns-1": fmt.Sprintf("127.0.0.1:%d", front)}}
+	port := fmt.Sprintf(":%d {", front) // the port of DNS is this machine's
+	f.text = strings.Replace(mine, port, ":53 {", 1)
+	f.mount = func(text string) { writeFile(t, path, strings.ReplaceAll(text, ":53 {", port)) }
 	d := f.dns()
+	d.IsLocal = false
 	apply := func(d *DNS) {
 		t.Helper()
 		plan, err := d.Step().Plan(t.Context())
@@ -45,10 +49,6 @@ func TestRealCoreDNS(t *testing.T) {
 			err = plan.Apply(t.Context())
 		}
 		if err != nil {
-			t.Fatal(err)
-		}
-		text := strings.Replace(f.text, "consul:53 {", fmt.Sprintf("consul:%d {", front), 1) // the port of DNS is this machine's
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -68,6 +68,9 @@ func TestRealCoreDNS(t *testing.T) {
 		t.Errorf("before: %+v, %v", s, err)
 	}
 	apply(d)
+	if f.isUnverified || f.version != 2 {
+		t.Errorf("the step didn't verify the block: %+v", f)
+	}
 	until("an answer", Status.Whole)
 	if err := d.query(t.Context(), "coredns-1", "other.example"); err != nil {
 		t.Errorf("another name: %v", err)

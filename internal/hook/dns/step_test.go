@@ -29,7 +29,13 @@ type fake struct {
 	meddle   func() // before a write, once
 	servers  map[string]string
 	outcomes error
+
+	containers   []Container
+	isUnverified bool
+	mount        func(text string) // after every write
 }
+
+func (f *fake) Containers(context.Context) ([]Container, error) { return f.containers, nil }
 
 func (f *fake) Address(context.Context) (string, error) { return f.address, f.outcomes }
 
@@ -40,10 +46,10 @@ func (f *fake) Corefile(context.Context) (File, error) {
 	case f.absent:
 		return File{}, fs.ErrNotExist
 	}
-	return File{Text: f.text, Version: fmt.Sprint(f.version), Written: f.written}, nil
+	return File{Text: f.text, Version: fmt.Sprint(f.version), Written: f.written, IsUnverified: f.isUnverified}, nil
 }
 
-func (f *fake) Replace(ctx context.Context, was File, text string) error {
+func (f *fake) Replace(ctx context.Context, file File) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -51,14 +57,20 @@ func (f *fake) Replace(ctx context.Context, was File, text string) error {
 		f.meddle = nil
 		do()
 	}
-	if was.Version != fmt.Sprint(f.version) {
+	if file.Version != fmt.Sprint(f.version) {
 		return converge.ErrStale
 	}
-	f.text, f.version, f.written = text, f.version+1, time.Now()
+	f.text, f.version, f.written, f.isUnverified = file.Text, f.version+1, time.Now(), file.IsUnverified
+	if f.mount != nil {
+		f.mount(f.text)
+	}
 	return nil
 }
 
 func (f *fake) Servers(context.Context) ([]string, error) {
+	if f.servers == nil {
+		return []string{"silent"}, nil
+	}
 	names := []string{}
 	for name := range f.servers {
 		names = append(names, name)
@@ -110,7 +122,7 @@ func TestDrift(t *testing.T) {
 	}
 	f.meddle = func() { f.text, f.version = strings.Replace(f.text, "ttl 30", "ttl 10", 1), f.version+1 }
 	want := []converge.Change{{
-		Subject: converge.Ref{Name: "ConfigMap kube-system/coredns"}, Action: converge.Update, Note: "names of consul go to Service consul/consul-dns",
+		Subject: dns().Object, Action: converge.Update, Note: "names of consul go to Service consul/consul-dns",
 		Fields: []converge.Field{{
 			Path: "data.Corefile, block consul", Old: strings.Replace(dns().block("10.96.0.20"), "cache 5", "cache 300", 1), New: dns().block("10.96.0.20"),
 		}},
@@ -172,8 +184,8 @@ func TestErrors(t *testing.T) {
 		f          *fake
 		says, hint string
 	}{
-		"no CoreDNS":          {&fake{absent: true}, "is not there or has no Corefile", "enabled: false"},
-		"theirs":              {&fake{text: kubeadms + "consul {\n}\n", address: "10.96.0.20"}, "did not write", "enabled: false"},
+		"no CoreDNS":          {&fake{absent: true}, "is not there or has no Corefile", "manage: false"},
+		"theirs":              {&fake{text: kubeadms + "consul {\n}\n", address: "10.96.0.20"}, "did not write", "manage: false"},
 		"another environment": {&fake{text: strings.Replace(dns().block("10.96.0.1"), "dev", "stage", 1) + kubeadms}, `environment "stage"`, "cannot both"},
 		"damaged":             {&fake{text: dns().block("10.96.0.1")[:40] + "\n" + kubeadms}, "damaged", "run again"},
 	} {
