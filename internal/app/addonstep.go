@@ -14,6 +14,7 @@ import (
 	"clusterup.dev/clusterup/internal/converge"
 	"clusterup.dev/clusterup/internal/deploy"
 	"clusterup.dev/clusterup/internal/generated"
+	"clusterup.dev/clusterup/internal/jobs"
 	"clusterup.dev/clusterup/internal/kube"
 	"clusterup.dev/clusterup/internal/kube/apply"
 	"clusterup.dev/clusterup/internal/kube/ready"
@@ -161,7 +162,22 @@ func (s *Session) waitUntilReady(ctx context.Context, addon string) error {
 	if err != nil {
 		return err
 	}
-	return ready.Wait(ctx, cluster, part.Objects, waitOptions(part.Rules))
+	tracker, err := s.trackJobs(ctx, cluster, part)
+	if err != nil {
+		return err
+	}
+	options := waitOptions(part.Rules)
+	options.Job = tracker.Observe
+	return ready.Wait(ctx, cluster, part.Objects, options)
+}
+
+// trackJobs returns the tracker of an add-on's Jobs that delete themselves. It reads nothing if there are none.
+func (s *Session) trackJobs(ctx context.Context, cluster *kube.Cluster, part release.Part) (*jobs.Tracker, error) {
+	if !slices.ContainsFunc(part.Objects, ready.DeletesItself) {
+		return &jobs.Tracker{}, nil
+	}
+	inventory, err := s.inventory(ctx)
+	return jobs.NewTracker(cluster, s.bucket, part, inventory), err
 }
 
 // pending returns the version of an add-on and its objects that aren't ready.
@@ -174,7 +190,13 @@ func (s *Session) pending(ctx context.Context, name string) (version string, pen
 	if err != nil {
 		return "", nil, err
 	}
-	pending, err = ready.Check(ctx, cluster, part.Objects, waitOptions(part.Rules))
+	tracker, err := s.trackJobs(ctx, cluster, part)
+	if err != nil {
+		return "", nil, err
+	}
+	options := waitOptions(part.Rules)
+	options.Job = tracker.State
+	pending, err = ready.Check(ctx, cluster, part.Objects, options)
 	return part.Version, pending, err
 }
 

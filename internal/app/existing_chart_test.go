@@ -3,16 +3,11 @@
 package app
 
 import (
-	"context"
-	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"clusterup.dev/clusterup/internal/converge"
 )
 
 // An add-on whose manifests are a Helm chart is created with a value of the
@@ -92,26 +87,15 @@ spec:
   ttlSecondsAfterFinished: 0
   template: {spec: {restartPolicy: Never, containers: [{name: a, image: "example.org/a:1"}]}}
 `)
-	jobs, runs := w.client.BatchV1().Jobs(w.namespace()), make(chan error)
-	finish := func(ctx context.Context) { // as its controllers do
-		runs <- converge.Until(ctx, "the Job", time.Minute, func(ctx context.Context) (bool, string, error) {
-			err := jobs.Delete(ctx, "migrate", metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)})
-			return err == nil, fmt.Sprint(err), nil
-		})
-	}
 	for _, level := range []string{"info", "warn"} {
 		w.level = level
 		w.writeEnvironment(t)
-		go finish(t.Context())
-		w.mustRun(t)
-		if err := <-runs; err != nil {
-			t.Fatal(err)
+		if got := w.runJob(t, "store", jobComplete, metav1.DeletePropagationBackground); got != "<nil>" {
+			t.Fatal(got)
 		}
 	}
 	if err := w.client.CoreV1().ConfigMaps(w.namespace()).Delete(t.Context(), "store-settings", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	if planned, err := w.look(t); err != nil || !strings.Contains(lines(planned), "create Job "+w.namespace()+"/migrate") {
-		t.Errorf("the cluster may be another one, and the Job isn't planned: %v\n%s", err, lines(planned))
-	}
+	w.expectJobPlanned(t, false) // correcting drift is no change of the add-on
 }

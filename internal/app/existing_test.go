@@ -97,6 +97,8 @@ func TestExisting(t *testing.T) {
 		{"generated-before", generatedWithoutRecord},
 		{"generated-live", generatedTakenOver},
 		{"generated-token", renamedToken},
+		{"failed-jobs", failedJobs},
+		{"successful-jobs", successfulJobs},
 		{"contract", contract},
 		{"folder", newFolder},
 		{"interrupted", interrupted},

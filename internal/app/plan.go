@@ -16,7 +16,6 @@ import (
 	"clusterup.dev/clusterup/internal/hook/consul"
 	"clusterup.dev/clusterup/internal/kube"
 	"clusterup.dev/clusterup/internal/kube/apply"
-	"clusterup.dev/clusterup/internal/kube/ready"
 	"clusterup.dev/clusterup/internal/localcluster"
 	"clusterup.dev/clusterup/internal/release"
 	"clusterup.dev/clusterup/internal/store"
@@ -292,12 +291,8 @@ func (s *Session) planObjectsNow(ctx context.Context, addon string) (*apply.Plan
 	options := s.planOptions(part.Rules, definitions)
 	options.WasApplied, options.ListKept = wasApplied(memo(s.inventory)), s.options.ShowKept
 	options.Observed = s.readObserved(ctx, addon)
-	if slices.ContainsFunc(part.Objects, ready.DeletesItself) {
-		inventory, err := s.inventory(ctx)
-		if err != nil {
-			return nil, err
-		}
-		options.HaveRun = inventory.HasReady(part)
+	if options.Jobs, err = s.trackJobs(ctx, cluster, part); err != nil {
+		return nil, err
 	}
 	plan, err := apply.NewPlan(ctx, cluster, part.Objects, options)
 	if err == nil {

@@ -11,6 +11,7 @@ import (
 
 	"clusterup.dev/clusterup/internal/converge"
 	"clusterup.dev/clusterup/internal/hint"
+	"clusterup.dev/clusterup/internal/jobs"
 	"clusterup.dev/clusterup/internal/release"
 	"clusterup.dev/clusterup/internal/secret"
 )
@@ -104,6 +105,9 @@ func (s *Session) stageRelease(ctx context.Context, isDamaged bool) error {
 			return err
 		}
 		s.say("stored again, because it was damaged: %s", strings.Join(restored, ", "))
+	}
+	if err := jobs.ForgetRemoved(ctx, library); err != nil {
+		return err
 	}
 	if s.run != nil {
 		s.reportHistory(s.run.Attempt(ctx, want.Digest))

@@ -25,6 +25,7 @@ var layers = [][]string{ //nolint:gochecknoglobals // a table
 	{"internal/secret"},
 	{"internal/terraform", "internal/config", "internal/addon"},
 	{"internal/release", "internal/snapshot", "internal/kube", "internal/localcluster"},
+	{"internal/jobs", "internal/neighbours"},
 	{"internal/checkout", "internal/generated", "internal/hook", "internal/deploy"},
 	{"internal/hook/consul", "internal/hook/dns", "internal/hook/drift", "internal/hook/ingress", "internal/hook/vault"},
 	{"internal/app"},

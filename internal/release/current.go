@@ -14,7 +14,6 @@ import (
 
 	"clusterup.dev/clusterup/internal/converge"
 	"clusterup.dev/clusterup/internal/hint"
-	"clusterup.dev/clusterup/internal/secret"
 	"clusterup.dev/clusterup/internal/store"
 )
 
@@ -274,8 +273,8 @@ func (i Inventory) Had(addon string) (n int, current bool) {
 // HasReady reports whether the current release, all of which became ready, has an add-on with
 // the same objects. Secrets don't count.
 func (i Inventory) HasReady(part Part) bool {
-	entry, _, err := encodePart(part, secret.Value{})
-	return err == nil && entry.Objects == i.current[part.Addon].Objects
+	entry, isCurrent := i.current[part.Addon]
+	return isCurrent && entry.Objects == part.ObjectsDigest()
 }
 
 // Digests returns the current release, if there is one, and those that were attempted since, the oldest first.

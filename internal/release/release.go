@@ -29,6 +29,12 @@ type Part struct {
 	Tokens map[Ref][]string
 }
 
+// ObjectsDigest returns Entry.Objects of the add-on; "" if New would refuse it.
+func (p Part) ObjectsDigest() string {
+	entry, _, _ := encodePart(p, secret.Value{})
+	return entry.Objects
+}
+
 // Release is a set of add-ons. Releases with equal content have equal digests.
 type Release struct {
 	Digest string // SHA-256 of the index, in hex

@@ -100,9 +100,6 @@ func (l *linter) undefinedKind(a *addon.Addon, o addon.Object, custom definition
 	l.report(hint.With(o.Errorf("kind", "%s: no CustomResourceDefinition defines the kind %s of %s", o.Title(), kind.Kind, kind.GroupVersion()), "%s", advice))
 }
 
-// shortTTL is less than what a run may need to see how a Job has ended.
-const shortTTL = 60
-
 // workload checks the pods of an object.
 func (l *linter) workload(a *addon.Addon, o addon.Object) {
 	path, ok := addon.PodTemplate(o.Unstructured)
@@ -112,9 +109,6 @@ func (l *linter) workload(a *addon.Addon, o addon.Object) {
 	pod := mapping(o.Object, path...)
 	if o.GetKind() != "Job" {
 		l.selector(o, pod)
-	} else if seconds, isSet, _ := unstructured.NestedInt64(o.Object, "spec", "ttlSecondsAfterFinished"); isSet && seconds < shortTTL {
-		l.warn(hint.With(o.Errorf("spec.ttlSecondsAfterFinished", "%s: it is deleted %d s after its end, so a failure may go unnoticed", o.Title(), seconds), "%s",
-			advise(a, o, "ttlSecondsAfterFinished: 600", "set a minute or more")))
 	}
 	isProbed := !slices.Contains([]string{"Pod", "Job", "CronJob"}, o.GetKind())
 	at, spec := strings.Join(append(path, "spec"), "."), mapping(pod, "spec")

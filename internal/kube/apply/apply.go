@@ -77,6 +77,9 @@ func (p *Plan) Apply(ctx context.Context) error {
 const noVersion = "1"
 
 func (p *Plan) applyObject(ctx context.Context, o *ObjectPlan) error {
+	if err := p.beginJob(ctx, o); err != nil {
+		return err
+	}
 	switch {
 	case o.guessed:
 		if err := p.compareAgain(ctx, o); err != nil || o.Action == "" {
@@ -104,7 +107,7 @@ func (p *Plan) applyObject(ctx context.Context, o *ObjectPlan) error {
 		switch conflicts := conflictsIn(err); {
 		case err == nil:
 			p.recordApplied(ctx, o.wanted, applied)
-			return nil
+			return p.trackJob(ctx, o, applied)
 		case len(conflicts) > 0:
 			return fmt.Errorf("%s: %s is managed by %q: %w", o.Ref, conflicts[0].field, conflicts[0].manager, converge.ErrStale)
 		case apierrors.IsConflict(err):

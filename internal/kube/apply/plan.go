@@ -41,10 +41,10 @@ type Options struct {
 	Definitions []*unstructured.Unstructured
 	// Ready says when the workloads are ready that serve the webhooks of the set itself.
 	Ready ready.Options
-	// HaveRun says that Jobs which delete themselves have finished with these manifests.
-	HaveRun bool
 	// ListKept adds a notice for each field that a program filled in and that stays. Observed isn't used then.
 	ListKept bool
+	// Jobs knows which Jobs that delete themselves have succeeded. With nil, each missing one is created.
+	Jobs Jobs
 	// Observed is what earlier runs observed. Planning and applying update it.
 	Observed *Observed
 }
@@ -71,6 +71,7 @@ type ObjectPlan struct {
 	sent        *object                     // wanted, with ignored fields as they are in the live object
 	version     string                      // resourceVersion of the live object; "" if there is none
 	terminating bool                        // the live object is being deleted
+	failedUID   string                      // of a failed Job that is deleted first
 	force       bool                        // takes over fields of other managers
 	managers    []metav1.ManagedFieldsEntry // makes clusterup the owner of added fields; nil if there are none
 	guessed     bool                        // compared without the API server: it is compared again before it is applied
@@ -148,6 +149,10 @@ func NewPlan(ctx context.Context, c *kube.Cluster, objs []*unstructured.Unstruct
 		}
 	}
 	p.refused = kube.ForEach(ctx, objects, func(ctx context.Context, i int, o *object) (err error) {
+		if p.isTracked(o) {
+			p.Objects[i], err = p.planJob(ctx, o, terminating[o.Namespace])
+			return err
+		}
 		if o.isAsWanted && !terminating[o.Namespace] {
 			p.Objects[i] = ObjectPlan{Ref: o.Ref, wanted: o}
 			return nil
@@ -158,27 +163,7 @@ func NewPlan(ctx context.Context, c *kube.Cluster, objs []*unstructured.Unstruct
 	if p.refused == nil {
 		p.refused = p.markAwaitingDefinitions(ctx)
 	}
-	if options.HaveRun {
-		p.omitFinished()
-	}
 	return p, p.refused
-}
-
-// omitFinished omits Jobs that deleted themselves, unless something else is missing: then the
-// cluster may be another one.
-func (p *Plan) omitFinished() {
-	var finished []*ObjectPlan
-	for _, o := range p.pending() {
-		switch {
-		case o.Action == converge.Create && ready.DeletesItself(o.wanted.body):
-			finished = append(finished, o)
-		case o.Action == converge.Create:
-			return
-		}
-	}
-	for _, o := range finished {
-		o.Action = ""
-	}
 }
 
 // planObject plans an object; live is nil if it doesn't exist.

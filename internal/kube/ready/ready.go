@@ -30,6 +30,8 @@ type Options struct {
 	Timeout time.Duration
 	Skip    func(kube.Ref) bool // objects that don't count; nil for none
 	Rule    func(kube.Ref) Rule // nil for no rules
+	// Job returns the state of a Job that deletes itself. With nil, such a Job is ready only while it exists.
+	Job func(context.Context, kube.Ref) (JobState, error)
 }
 
 // Rule is an exception for one object. The zero value is none.
@@ -47,10 +49,10 @@ type Pending struct {
 
 type object struct {
 	*kube.Target
-	rule     Rule
-	vanishes bool           // a Job that is deleted once it has finished
-	field    fieldpath.Path // of the rule; nil for none
-	timeout  time.Duration
+	rule    Rule
+	job     func(context.Context, kube.Ref) (JobState, error) // nil unless it deletes itself
+	field   fieldpath.Path                                    // of the rule; nil for none
+	timeout time.Duration
 
 	live       *unstructured.Unstructured // nil if it doesn't exist
 	verdict    verdict
@@ -84,7 +86,9 @@ func selectObjects(objs []*unstructured.Unstructured, o Options) ([]*object, err
 	var errs []error
 	for _, u := range objs {
 		one := &object{Target: &kube.Target{Ref: kube.RefOf(u), Labels: u.GetLabels()}}
-		one.vanishes = DeletesItself(u)
+		if DeletesItself(u) {
+			one.job = o.Job
+		}
 		if o.Skip != nil && o.Skip(one.Ref) {
 			continue
 		}
@@ -108,12 +112,6 @@ func selectObjects(objs []*unstructured.Unstructured, o Options) ([]*object, err
 		objects = append(objects, one)
 	}
 	return objects, kube.Join(errs...)
-}
-
-// DeletesItself reports whether an object is a Job that Kubernetes deletes when it has finished.
-func DeletesItself(u *unstructured.Unstructured) bool {
-	_, has, _ := unstructured.NestedFieldNoCopy(u.Object, "spec", "ttlSecondsAfterFinished")
-	return has && u.GetKind() == "Job"
 }
 
 func findUnready(ctx context.Context, c *kube.Cluster, objects []*object) ([]*object, error) {
@@ -145,8 +143,8 @@ func judge(ctx context.Context, c *kube.Cluster, o *object) (verdict, error) {
 	switch {
 	case !o.Resource.IsServed():
 		return notReady("its kind is not served yet"), nil
-	case o.live == nil && o.vanishes:
-		return isReady, nil
+	case o.job != nil:
+		return judgeOutcome(ctx, o)
 	case o.live == nil:
 		return notReady("it does not exist"), nil
 	case o.live.GetDeletionTimestamp() != nil:
@@ -161,15 +159,19 @@ func judge(ctx context.Context, c *kube.Cluster, o *object) (verdict, error) {
 		}
 		return v, nil
 	}
+	return judgeField(o), nil
+}
+
+func judgeField(o *object) verdict {
 	switch value, exists := o.field.In(o.live.Object); {
 	case !exists:
-		return notReady("%s is not set, not %s", o.rule.Field, o.rule.Is), nil
+		return notReady("%s is not set, not %s", o.rule.Field, o.rule.Is)
 	case fieldpath.Text(value) != o.rule.Is && o.IsSecret():
-		return notReady("%s has another value", o.rule.Field), nil
+		return notReady("%s has another value", o.rule.Field)
 	case fieldpath.Text(value) != o.rule.Is:
-		return notReady("%s is %s, not %s", o.rule.Field, fieldpath.Text(value), o.rule.Is), nil
+		return notReady("%s is %s, not %s", o.rule.Field, fieldpath.Text(value), o.rule.Is)
 	}
-	return isReady, nil
+	return isReady
 }
 
 // reason is the cause with this index, if there is one, and what the object's status says.
@@ -291,17 +293,6 @@ func judgeService(u *unstructured.Unstructured) verdict {
 		return notReady("no address from the load balancer yet")
 	}
 	return isReady
-}
-
-// judgeJob wants the Job to be complete: one that runs may still fail.
-func judgeJob(u *unstructured.Unstructured) verdict {
-	if state, _ := kube.Condition(u, "Complete"); state == "True" {
-		return isReady
-	}
-	if state, why := kube.Condition(u, "Failed"); state == "True" {
-		return verdict{reason: "failed: " + why, failed: true}
-	}
-	return notReady("not complete")
 }
 
 func judgeAPIService(u *unstructured.Unstructured) verdict {
