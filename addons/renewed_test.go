@@ -5,19 +5,14 @@ package addons_test
 import (
 	"context"
 	"fmt"
-	"maps"
 	"testing"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"clusterup.dev/clusterup/addons"
-	"clusterup.dev/clusterup/internal/addon"
 	"clusterup.dev/clusterup/internal/converge"
-	"clusterup.dev/clusterup/internal/kube"
 	"clusterup.dev/clusterup/internal/kube/apply"
-	"clusterup.dev/clusterup/internal/secret"
 	"clusterup.dev/clusterup/test/testservers"
 )
 
@@ -34,7 +29,8 @@ func TestTraefikServesWhatIsRenewed(t *testing.T) {
 			https := testservers.Port(t)
 			web := testservers.Port(t)
 			first, second := issue(t, 1), issue(t, 2)
-			args := applyIngress(t, kubeconfig, gateway, first, web, https)
+			values := map[string]any{"certificate": "vault", "gatewayAPI": gateway, "domain": renewedDomain}
+			args := applyIngress(t, kubeconfig, values, first, web, https)
 			startTraefik(t, kubeconfig, args, first, web, https)
 
 			served := func(what, name string, serial int64) {
@@ -63,33 +59,14 @@ func TestTraefikServesWhatIsRenewed(t *testing.T) {
 	}
 }
 
-// applyIngress applies what the add-on gives with `certificate: vault` and gives the
+// applyIngress applies what the add-on gives with these values and gives the
 // arguments of its controllers.
-func applyIngress(t *testing.T, kubeconfig string, gateway bool, c keyPair, web, https int) (args []string) {
+func applyIngress(t *testing.T, kubeconfig string, values map[string]any, c keyPair, web, https int) (args []string) {
 	t.Helper()
-	catalog, err := addon.Find(addon.Source{Name: "built-in", Dir: "addons", FS: addons.FS})
-	if err != nil {
-		t.Fatal(err)
-	}
-	a, err := catalog.Get("ingress")
-	if err != nil {
-		t.Fatal(err)
-	}
-	values := maps.Clone(a.Values)
-	values["certificate"], values["gatewayAPI"], values["domain"] = "vault", gateway, renewedDomain
-	specs, err := a.Specs("renewed", values)
-	if err != nil {
-		t.Fatal(err)
-	}
-	tokens := secret.Placeholders(append(specs, addon.Authority("renewed")))
-	objects, err := addon.Render(addon.Input{Addon: a, Values: values, Environment: "renewed", Tokens: tokens})
-	if err != nil {
-		t.Fatal(err)
-	}
-	all := make([]*unstructured.Unstructured, 0, len(objects))
-	for _, o := range objects {
-		u := o.Unstructured
-		switch o.GetKind() {
+	cluster := connect(t, kubeconfig)
+	all, _ := renderFor(t, cluster, "ingress", values)
+	for _, u := range all {
+		switch u.GetKind() {
 		case "Secret":
 			u.Object["stringData"] = map[string]any{"tls.crt": c.crt, "tls.key": c.key}
 		case "Gateway": // ports of this machine, as the controller's below
@@ -102,13 +79,7 @@ func applyIngress(t *testing.T, kubeconfig string, gateway bool, c keyPair, web,
 			containers, _, _ := unstructured.NestedSlice(u.Object, "spec", "template", "spec", "containers")
 			args, _, _ = unstructured.NestedStringSlice(containers[0].(map[string]any), "args")
 		}
-		all = append(all, u)
 	}
-	cluster, err := kube.Connect(kube.Config{Kubeconfig: kubeconfig})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer cluster.Close()
 	plan, err := apply.NewPlan(t.Context(), cluster, all, apply.Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -24,8 +24,13 @@ tokens:
       - traefik.ingress.svc
       - traefik.ingress.svc.cluster.local
 
+class: {kind: IngressClass, nameValue: class.name, defaultValue: class.default}
+
 values:
   replicas: 2
+  class:
+    name: traefik # of the IngressClass and the GatewayClass
+    default: auto # unless the cluster has another ingress controller; or true, false
   # The default certificate is for this name and those directly below it. Empty:
   # <environment>.internal.
   domain: ""
@@ -56,5 +61,5 @@ ignore:
 hooks:
   - use: ingress.routes
     with:
-      class: traefik
+      class: '{{ .Values.class.name | quote }}'
       domain: '{{ .Values.domain | default (printf "%s.internal" .Environment.Name) }}'

@@ -5,8 +5,11 @@ name: storage
 version: 0.1.0
 description: The default StorageClass, for encrypted volumes on AWS
 
+class: {kind: StorageClass, nameValue: name, defaultValue: default}
+
 values:
   name: gp3
+  default: auto # unless the cluster has another default class; or true, false
   provisioner: ebs.csi.eks.amazonaws.com # of EKS Auto Mode; with node groups ebs.csi.aws.com
   parameters: {type: gp3, encrypted: "true"}
 

@@ -56,6 +56,7 @@ type Addon struct {
 	Protect     []string          `yaml:"protect"` // "ConfigMap/state": pruned only with --allow-prune
 	Ignore      []Ignore          `yaml:"ignore"`
 	Hooks       []Hook            `yaml:"hooks"`
+	Class       Class             `yaml:"class"`
 	Upstream    Upstream          `yaml:"source"`
 
 	// Requests are what it requests from add-ons (policies, roles, tokens), by their
@@ -154,7 +155,7 @@ func Load(files fs.FS, dir string) (*Addon, error) {
 	} else if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
-	if err := errors.Join(a.check(), err); err != nil {
+	if err := errors.Join(a.check(), a.checkClass(), err); err != nil {
 		return nil, err
 	}
 	return a, nil

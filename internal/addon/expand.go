@@ -110,8 +110,9 @@ type templateData struct {
 		Name string
 		Site
 	}
-	Addon     struct{ Name, Version string }
-	Namespace string
+	Addon      struct{ Name, Version string }
+	Namespace  string
+	Neighbours Neighbours
 }
 
 func (a *Addon) templateData(environment string, values map[string]any, site Site) templateData {

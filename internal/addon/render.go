@@ -26,6 +26,7 @@ type Input struct {
 	Values      map[string]any // from Merge
 	Environment string
 	Site        Site
+	Neighbours  Neighbours
 	Images      map[string]string // the environment's mirrors, see Mirror
 	Tokens      Tokens
 	Needed      []Object // of the add-ons that it needs: their CustomResourceDefinitions count
@@ -166,7 +167,9 @@ func (r *renderer) parseFolder(files fs.FS, root, display string) error {
 
 func (r *renderer) execute(name string) (*tracker, error) {
 	out := &tracker{limited: limited{new(bytes.Buffer)}, texts: r.texts, now: place{name, 1}}
-	err := r.templates.ExecuteTemplate(out, name, r.Addon.templateData(r.Environment, r.Values, r.Site))
+	data := r.Addon.templateData(r.Environment, r.Values, r.Site)
+	data.Neighbours = r.Neighbours
+	err := r.templates.ExecuteTemplate(out, name, data)
 	switch {
 	case errors.Is(err, errNoValue):
 		return nil, out.now.errorf("%v", err)

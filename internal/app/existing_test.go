@@ -91,6 +91,7 @@ func TestExisting(t *testing.T) {
 		{"linted", linted},
 		{"shared", sharedNamespace},
 		{"neighbours", sharedCluster},
+		{"classes", defaultClass},
 		{"people", people},
 		{"chart", chart},
 		{"generated", generatedStays},

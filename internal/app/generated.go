@@ -13,6 +13,7 @@ import (
 	"clusterup.dev/clusterup/internal/converge"
 	"clusterup.dev/clusterup/internal/generated"
 	"clusterup.dev/clusterup/internal/kube"
+	"clusterup.dev/clusterup/internal/neighbours"
 	"clusterup.dev/clusterup/internal/release"
 	"clusterup.dev/clusterup/internal/secret"
 )
@@ -26,6 +27,7 @@ type generatedValues struct {
 
 // keptRender is what the add-ons render to with the generated values that are in use.
 type keptRender struct {
+	survey neighbours.Survey
 	sets   [][]addon.Object
 	tokens *secret.Set
 	update *generated.Update
@@ -53,6 +55,9 @@ func (s *Session) openGeneratedValues() generatedValues {
 			},
 		},
 		keptRender: memo(func(ctx context.Context) (keptRender, error) {
+			if _, err := s.surveyed(ctx); err != nil {
+				return keptRender{}, err
+			}
 			tokens, err := s.sufficientTokens(ctx)
 			if err != nil {
 				return keptRender{}, err
@@ -68,7 +73,11 @@ func (s *Session) renderKept(ctx context.Context, tokens *secret.Set) (keptRende
 		return keptRender{}, err
 	}
 	r := keptRender{tokens: tokens, update: generated.NewUpdate(record, s.liveSecrets, tokens)}
-	r.sets, err = s.renderEach(addon.Input{Tokens: tokens, Site: s.site()}, func(in addon.Input) ([]addon.Object, error) {
+	if r.survey, err = s.knownSurvey(ctx); err != nil {
+		return r, err
+	}
+	shared := addon.Input{Tokens: tokens, Site: s.site()}
+	r.sets, err = s.renderEach(shared, r.survey, func(in addon.Input) ([]addon.Object, error) {
 		return r.update.Render(ctx, in)
 	})
 	return r, err
@@ -77,7 +86,7 @@ func (s *Session) renderKept(ctx context.Context, tokens *secret.Set) (keptRende
 // renderFake repeats a render with fake secrets.
 func (s *Session) renderFake(r keptRender, withPlaces bool) ([][]addon.Object, error) {
 	in := addon.Input{Tokens: r.tokens.WithFakeSecrets("twice"), Site: s.site(), Places: withPlaces}
-	return s.renderEach(in, r.update.RenderFake)
+	return s.renderEach(in, r.survey, r.update.RenderFake)
 }
 
 // rollbackUpdate returns the generated values for an earlier release.

@@ -73,6 +73,7 @@ func (s *Session) forgetTokens() {
 	s.generatedValues = s.openGeneratedValues()
 	s.rendered = memo(s.wanted)
 	s.renderedWithFakeSecrets = memo(s.renderWithFakeSecrets)
+	s.surveyed = memo(s.readSurvey)
 	s.previewed = memo(s.renderPreview)
 	s.staged = memo(s.fetch)
 	s.library = memo(s.openLibrary)

@@ -108,7 +108,7 @@ func (s *Session) planSteps(ctx context.Context, items []converge.Step) ([]conve
 	if wrong != nil {
 		return nil, wrong
 	}
-	planned[staging].Plan.Notices = slices.Concat(planned[staging].Plan.Notices, warnings)
+	planned[staging].Plan.Notices = slices.Concat(planned[staging].Plan.Notices, s.neighbourNotices(ctx), warnings)
 	return planned, err
 }
 

@@ -18,6 +18,7 @@ import (
 	"clusterup.dev/clusterup/internal/converge"
 	"clusterup.dev/clusterup/internal/hint"
 	"clusterup.dev/clusterup/internal/hook/drift"
+	"clusterup.dev/clusterup/internal/neighbours"
 	"clusterup.dev/clusterup/internal/release"
 	"clusterup.dev/clusterup/internal/secret"
 )
@@ -43,25 +44,39 @@ func (a *App) render(tokens *secret.Set, site addon.Site) ([][]addon.Object, err
 
 // renderAll renders every add-on. in has what they share.
 func (a *App) renderAll(in addon.Input) ([][]addon.Object, error) {
-	return a.renderEach(in, addon.Render)
+	return a.renderEach(in, neighbours.Survey{}, addon.Render)
 }
 
-// renderEach is renderAll with another function in place of addon.Render.
-func (a *App) renderEach(in addon.Input, render func(addon.Input) ([]addon.Object, error)) ([][]addon.Object, error) {
-	sets := make([][]addon.Object, 0, len(a.addons))
-	rendered, addons := a.skippedObjects(), make([]drift.Watched, 0, len(a.addons))
-	order, needs := []int{}, []int{} // indexes of a.addons, and how many others each waits for
-	for i, c := range a.addons {
-		order, needs = append(order, i), append(needs, len(a.catalog.Dependencies(c.Addon)))
-		objects, err := render(a.inputOf(c, in, rendered))
+// renderEach is renderAll for a surveyed cluster, with another function in place of addon.Render.
+func (a *App) renderEach(
+	in addon.Input, survey neighbours.Survey, render func(addon.Input) ([]addon.Object, error),
+) ([][]addon.Object, error) {
+	renderOne := func(in addon.Input) ([]addon.Object, error) {
+		objects, err := render(in)
 		if err == nil {
 			objects, err = a.distinctFromSkipped(objects)
 		}
 		if err != nil {
-			return nil, addonError{atValue(a.env, a.addonIndex(c.Name), err), c.Name}
+			return nil, addonError{atValue(a.env, a.addonIndex(in.Addon.Name), err), in.Addon.Name}
+		}
+		return objects, nil
+	}
+	sets := make([][]addon.Object, 0, len(a.addons))
+	rendered, addons := a.skippedObjects(), make([]drift.Watched, 0, len(a.addons))
+	order, needs := []int{}, []int{} // indexes of a.addons, and how many others each waits for
+	var inputs []addon.Input
+	for i, c := range a.addons {
+		order, needs = append(order, i), append(needs, len(a.catalog.Dependencies(c.Addon)))
+		inputs = append(inputs, a.inputOf(c, in, rendered))
+		objects, err := renderOne(inputs[i])
+		if err != nil {
+			return nil, err
 		}
 		sets = append(sets, objects)
 		rendered[c.Name], addons = objects, append(addons, drift.Watched{Name: c.Name, Dir: c.Dir, Ignore: c.ignore})
+	}
+	if err := survey.Adapt(inputs, sets, renderOne); err != nil {
+		return nil, err
 	}
 	// A shared namespace is needed as soon as the first of its add-ons is applied.
 	slices.SortStableFunc(order, func(i, j int) int { return needs[i] - needs[j] })
@@ -121,6 +136,7 @@ func (s *Session) wanted(ctx context.Context) (*release.Release, error) {
 		}
 		part := c.part(sets[i])
 		part.Tokens = tokenKeys(c.Name, sets[i], others[i], tokens)
+		part.Neighbours = kept.survey.Input(c.Addon, sets)
 		parts = append(parts, part)
 	}
 	key, _ := tokens.Secret(releaseKey().ID())

@@ -38,6 +38,9 @@ func (s *Session) Rollback(ctx context.Context, name string) error {
 	if old.Index.Environment != s.Name() {
 		return fmt.Errorf("release %s is one of the environment %s", Short(old.Digest), old.Index.Environment)
 	}
+	if err := s.checkNeighboursOf(ctx, old); err != nil {
+		return err
+	}
 	if err := s.checkHooksOf(old); err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@ import (
 	"clusterup.dev/clusterup/internal/hook/vault"
 	"clusterup.dev/clusterup/internal/kube"
 	"clusterup.dev/clusterup/internal/localcluster"
+	"clusterup.dev/clusterup/internal/neighbours"
 	"clusterup.dev/clusterup/internal/release"
 	"clusterup.dev/clusterup/internal/secret"
 	"clusterup.dev/clusterup/internal/store"
@@ -74,10 +75,11 @@ type tokenSource struct {
 // releases has the wanted release in its stages.
 type releases struct {
 	library                 later[*release.Library]
-	previewed               later[preview]          // what is known of it while tokens are missing
-	rendered                later[*release.Release] // in memory
-	renderedWithFakeSecrets later[[][]addon.Object] // for messages that show objects
-	staged                  later[*release.Release] // read back from the bucket
+	surveyed                later[neighbours.Survey] // what rendering reads from the cluster
+	previewed               later[preview]           // what is known of it while tokens are missing
+	rendered                later[*release.Release]  // in memory
+	renderedWithFakeSecrets later[[][]addon.Object]  // for messages that show objects
+	staged                  later[*release.Release]  // read back from the bucket
 }
 
 // services are the hooks, and the servers that commands use too.

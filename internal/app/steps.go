@@ -14,17 +14,18 @@ import (
 // depends on are done; the others run at the same time.
 func (s *Session) steps() []converge.Step {
 	l := &list{}
+	inputs := []string{makeTokens, s.rendersAfter(), s.surveysAfter()}
 	if s.isEKS() {
 		l.add(s.prepareAccount()) // the bucket's settings, and the key that unseals Vault
 	}
 	if s.HasOwnCluster() {
 		l.add(s.infrastructure(), awsAccount) // Terraform: nodes and network, or a cloud's cluster
 	}
-	l.add(s.nodes(), infrastructure)               // the API server answers, the nodes are ready
-	l.add(s.binding(), nodes)                      // the environment belongs to this cluster and to no other
-	l.add(s.makeTokens())                          // generate every secret once, sealed to the operators
-	l.add(s.stage(), makeTokens, s.rendersAfter()) // render everything into an immutable release in the bucket
-	l.add(s.pinRelease(), binding, stage)          // a rollback stays until the environment file changes
+	l.add(s.nodes(), infrastructure)      // the API server answers, the nodes are ready
+	l.add(s.binding(), nodes)             // the environment belongs to this cluster and to no other
+	l.add(s.makeTokens())                 // generate every secret once, sealed to the operators
+	l.add(s.stage(), inputs...)           // render everything into an immutable release in the bucket
+	l.add(s.pinRelease(), binding, stage) // a rollback stays until the environment file changes
 	first := []string{binding, pinning, stage}
 	last := first
 	for _, name := range s.brokenNames() {

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"clusterup.dev/clusterup/internal/addon"
 	"clusterup.dev/clusterup/internal/converge"
 	"clusterup.dev/clusterup/internal/hint"
 	"clusterup.dev/clusterup/internal/store"
@@ -65,6 +66,23 @@ func (l *Library) readPointer(ctx context.Context) (Pointer, []Entry, error) {
 	}
 	pointer := Pointer{Digest: p.Release, Previous: p.Previous, Fence: p.Fence, Attempt: p.Attempt, version: version}
 	return pointer, p.Retained, nil
+}
+
+// Neighbours returns Entry.Neighbours of the current release by add-on; nil if no release is current.
+func (l *Library) Neighbours(ctx context.Context) (inputs map[string]addon.Neighbours, err error) {
+	current, err := l.Current(ctx)
+	if err != nil || current.Digest == "" {
+		return nil, err
+	}
+	index, err := l.index(ctx, current.Digest)
+	if err != nil {
+		return nil, err
+	}
+	inputs = make(map[string]addon.Neighbours, len(index.Addons))
+	for _, entry := range index.Addons {
+		inputs[entry.Name] = entry.Neighbours
+	}
+	return inputs, nil
 }
 
 // Promote makes a release current, after it is applied and everything else in the inventory

@@ -35,6 +35,8 @@ type Entry struct {
 	Secrets string `json:"secrets,omitempty"`
 	// Inventory lists the objects of both in the order of applying.
 	Inventory []Item `json:"inventory"`
+	// Neighbours is what rendering read from the cluster.
+	Neighbours addon.Neighbours `json:"neighbours,omitzero"`
 }
 
 // Item is one object of an inventory.

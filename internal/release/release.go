@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
+	"clusterup.dev/clusterup/internal/addon"
 	"clusterup.dev/clusterup/internal/secret"
 )
 
@@ -27,6 +28,8 @@ type Part struct {
 	Objects []*unstructured.Unstructured // in the order of applying
 	// Tokens lists, by object, the keys of its data whose values come from tokens.
 	Tokens map[Ref][]string
+	// Neighbours is what rendering read from the cluster.
+	Neighbours addon.Neighbours
 }
 
 // ObjectsDigest returns Entry.Objects of the add-on; "" if New would refuse it.
@@ -114,6 +117,7 @@ func sealedDigest(plain []byte, key secret.Value) string {
 // encodePart returns the add-on's entry in the index and its objects in the bucket.
 func encodePart(part Part, key secret.Value) (Entry, []blob, error) {
 	entry := Entry{Name: part.Addon, Version: part.Version, Rules: part.Rules, Inventory: make([]Item, 0, len(part.Objects))}
+	entry.Neighbours = part.Neighbours
 	var open, sealed bytes.Buffer
 	for _, object := range part.Objects {
 		ref := RefOf(part.Addon, object)
@@ -166,6 +170,7 @@ func decodePart(entry Entry, lines []byte) (Part, error) {
 		found[RefOf(entry.Name, u)] = u
 	}
 	part := Part{Addon: entry.Name, Version: entry.Version, Rules: entry.Rules, Objects: make([]*unstructured.Unstructured, len(entry.Inventory))}
+	part.Neighbours = entry.Neighbours
 	for i, item := range entry.Inventory {
 		ref := entry.ref(item)
 		object, ok := found[ref]

@@ -1,8 +1,10 @@
 apiVersion: networking.k8s.io/v1
 kind: IngressClass
 metadata:
-  name: traefik
+  name: {{ .Values.class.name | quote }}
+  {{- if include "isDefault" . }}
   annotations: {ingressclass.kubernetes.io/is-default-class: "true"}
+  {{- end }}
 spec:
   controller: traefik.io/ingress-controller
 {{- if .Values.gatewayAPI }}
@@ -10,7 +12,7 @@ spec:
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
 metadata:
-  name: traefik
+  name: {{ .Values.class.name | quote }}
 spec:
   controllerName: traefik.io/gateway-controller
 ---
@@ -21,7 +23,7 @@ metadata:
   name: default
   namespace: {{ .Namespace }}
 spec:
-  gatewayClassName: traefik
+  gatewayClassName: {{ .Values.class.name | quote }}
   listeners:
     - name: web
       protocol: HTTP

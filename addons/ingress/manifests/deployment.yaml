@@ -66,11 +66,17 @@ spec:
             - --providers.file.filename=/etc/traefik/dynamic/tls.yaml
             - --providers.file.watch=false
             - --providers.kubernetesingress=true
+            {{- if or (not (include "isDefault" .)) .Neighbours.ShareController }}
+            {{- /* Without it, Traefik serves Ingresses without a class, and the classes of every Traefik. */}}
+            - --providers.kubernetesingress.ingressclass={{ .Values.class.name }}
+            {{- end }}
             - --providers.kubernetesingress.strictprefixmatching=true
             - --providers.kubernetesingress.allowemptyservices=true
             - --providers.kubernetesingress.ingressendpoint.publishedservice={{ .Namespace }}/traefik
             {{- if .Values.gatewayAPI }}
             - --providers.kubernetesgateway=true
+            {{- /* It selects GatewayClasses: all Traefiks have the same controller name. */}}
+            - --providers.kubernetesgateway.labelselector=clusterup.dev/environment={{ .Environment.Name }}
             - --providers.kubernetesgateway.statusaddress.service.namespace={{ .Namespace }}
             - --providers.kubernetesgateway.statusaddress.service.name=traefik
             {{- end }}

@@ -60,7 +60,7 @@ metadata:
   name: started
   annotations: {traefik.ingress.kubernetes.io/router.entrypoints: web}
 spec:
-  ingressClassName: traefik
+  ingressClassName: {{ .Values.class.name | quote }}
   {{- if and (eq .Values.certificate "vault") (not .Values.gatewayAPI) }}
   # Without a Gateway this is what has Traefik serve it, to whoever names the domain.
   tls: [{secretName: vault-certificate}]

@@ -53,12 +53,18 @@ func (i *Ingress) findConflicts(ctx context.Context) ([]Conflict, error) {
 	gatewayAPI := schema.GroupVersion{Group: "gateway.networking.k8s.io", Version: "v1"}
 	kinds := []schema.GroupVersionKind{
 		{Group: "networking.k8s.io", Version: "v1", Kind: "Ingress"}, gatewayAPI.WithKind("Gateway"), gatewayAPI.WithKind("HTTPRoute"),
+		{Group: "networking.k8s.io", Version: "v1", Kind: "IngressClass"},
 	}
 	lists := make([][]*unstructured.Unstructured, len(kinds))
 	for n, kind := range kinds {
 		var err error
 		if lists[n], err = i.Cluster.List(ctx, kind); err != nil {
 			return nil, err
+		}
+	}
+	for _, class := range lists[3] {
+		if class.GetName() == i.Class && class.GetAnnotations()[defaultAnnotation] != "true" {
+			lists[0] = slices.DeleteFunc(lists[0], func(o *unstructured.Unstructured) bool { return classOf(o) == "" })
 		}
 	}
 	return conflictsBetween(i.Class, lists[0], lists[1], lists[2]), nil
@@ -108,11 +114,16 @@ const (
 const (
 	classAnnotation       = "kubernetes.io/ingress.class"
 	entryPointsAnnotation = "traefik.ingress.kubernetes.io/router.entrypoints"
+	defaultAnnotation     = "ingressclass.kubernetes.io/is-default-class"
 )
+
+func classOf(ingress *unstructured.Unstructured) string {
+	return cmp.Or(text(ingress.Object, "spec", "ingressClassName"), ingress.GetAnnotations()[classAnnotation])
+}
 
 // ingressClaims returns the claims of an Ingress if it has this class, or none.
 func ingressClaims(class string, o *unstructured.Unstructured) []claim {
-	of := cmp.Or(text(o.Object, "spec", "ingressClassName"), o.GetAnnotations()[classAnnotation])
+	of := classOf(o)
 	if of != "" && of != class {
 		return nil
 	}
