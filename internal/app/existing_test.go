@@ -92,6 +92,7 @@ func TestExisting(t *testing.T) {
 		{"shared", sharedNamespace},
 		{"neighbours", sharedCluster},
 		{"classes", defaultClass},
+		{"zone", importedZone},
 		{"people", people},
 		{"chart", chart},
 		{"generated", generatedStays},
