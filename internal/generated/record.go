@@ -54,6 +54,7 @@ type entry struct {
 	Rendered string   `json:"rendered,omitempty"` // digest of the rendered value; while it is the same, so is Value
 	Parts    []part   `json:"parts,omitempty"`    // those that Value lacks were in an earlier one
 	Tokens   []string `json:"tokens,omitempty"`   // IDs of those that it depends on
+	Readers  []string `json:"readers,omitempty"`  // see findReaders
 	IsUnused bool     `json:"unused,omitempty"`   // the add-on doesn't render the key any more
 	// IsImported means that the value comes from a release without a record, so its parts are unknown.
 	IsImported bool `json:"imported,omitempty"`
@@ -214,9 +215,11 @@ func (r *Record) importPart(p release.Part, tokens *secret.Set) {
 		r.Charts[p.Addon] = chart{Seed: text(seed.RevealString()), TokenGeneration: 1}
 	}
 	own := slices.DeleteFunc(tokens.IDs(), func(id string) bool { return !strings.HasPrefix(id, p.Addon+"/") })
+	readers := findReaders(p.Objects)
 	for _, o := range p.Objects {
 		for id, value := range valuesOf(o) {
 			e := entry{Addon: p.Addon, Value: text(value), Tokens: tokensIn(value, tokens), IsImported: true}
+			e.Readers = readers[id]
 			if _, key := id.split(); len(e.Tokens) == 0 && slices.Contains(p.Tokens[release.RefOf(p.Addon, o)], key) {
 				e.Tokens = own // any of them
 			}

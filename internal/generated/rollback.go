@@ -68,11 +68,13 @@ func (u *Update) Restore(ctx context.Context, old release.Part) (release.Part, b
 
 // restore returns an earlier value of the key with the passwords and private keys of this one.
 func (e entry) restore(old string) string {
-	isSetSince := slices.ContainsFunc(e.Parts, func(p part) bool { return text(old).contains(p.Text) && e.hasReplaced(p) })
+	spans := e.spans()
+	isSetSince := slices.ContainsFunc(e.Parts, func(p part) bool {
+		return e.hasReplaced(p) && (len(spans) == 0 || text(old).contains(p.Text))
+	})
 	if isSetSince || e.IsImported && len(e.Tokens) > 0 {
 		return string(e.Value)
 	}
-	spans := e.spans()
 	var changes []span
 	for i, other := range match(string(e.Value), spans, entry{Value: text(old)}) {
 		isStillKept := slices.ContainsFunc(e.Parts, func(p part) bool { return p.Text == other.Text })
@@ -99,7 +101,7 @@ func (u *Update) RecordRelease(ctx context.Context, r *release.Release) error {
 					if err != nil {
 						return err
 					}
-					e = entry{Value: text(value), Parts: was.Parts, Tokens: was.Tokens}
+					e = entry{Value: text(value), Parts: was.Parts, Tokens: was.Tokens, Readers: was.Readers}
 					if was.Value != "" {
 						e.Previous = &was
 					}

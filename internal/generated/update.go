@@ -98,8 +98,7 @@ func (u *Update) Render(ctx context.Context, in addon.Input) ([]addon.Object, er
 			return nil, err
 		}
 	}
-	entries, isSameChart := maps.Clone(inUse), c.Digest == r.Digest
-	isUnchanged := isRecorded(name, r, inUse)
+	entries, isUnchanged := maps.Clone(inUse), isRecorded(name, r, inUse)
 	if !isUnchanged {
 		u.inherit(&c, name, inUse)
 		s := solver{in: in, chart: c, inUse: inUse, stored: u.stored, losses: u.losses, isRotated: isRotated}
@@ -116,20 +115,9 @@ func (u *Update) Render(ctx context.Context, in addon.Input) ([]addon.Object, er
 		u.next.Charts[name] = c
 	}
 	if !isUnchanged {
-		finder := tokenFinder{in: c.replay(in), tokens: u.tokens, values: r.values}
-		for id, e := range entries {
-			was := inUse[id]
-			e.Addon, e.Rendered, e.Tokens = name, digest(r.values[id]), finder.find(id, e, was)
-			if e.Previous = was.Previous; was.Value != "" && was.Value != e.Value {
-				e.Previous = &was
-				u.checkTokens(id, e, was)
-				if !isSameChart && in.Addon.Upstream.Chart != "" && isReplacedByChart(e, was, r.Values) {
-					u.losses[id] = "the chart doesn't generate it any more; " + setItYourself
-				}
-			}
-			entries[id] = e
-		}
+		u.completeEntries(c.replay(in), r, entries, inUse)
 	}
+	u.checkReaders(r.objects, entries)
 	u.record(name, entries, isRotated)
 	for id, e := range entries {
 		r.values[id] = string(e.Value)
@@ -138,6 +126,26 @@ func (u *Update) Render(ctx context.Context, in addon.Input) ([]addon.Object, er
 		setValues(o.Unstructured, r.values)
 	}
 	return r.objects, nil
+}
+
+// completeEntries adds to the entries of a render where their values come from and what they replace, and reports
+// replacements without a request.
+func (u *Update) completeEntries(in addon.Input, r rendering, entries, inUse map[keyID]entry) {
+	finder := tokenFinder{in: in, tokens: u.tokens, values: r.values}
+	isOtherChart := r.Digest != "" && r.Digest != u.stored.Charts[in.Addon.Name].Digest
+	for id, e := range entries {
+		was := inUse[id]
+		e.Addon, e.Rendered, e.Previous = in.Addon.Name, digest(r.values[id]), was.Previous
+		e.Tokens = finder.find(id, e, was)
+		if was.Value != "" && was.Value != e.Value {
+			e.Previous = &was
+			u.checkTokens(id, e, was)
+			if isOtherChart && isReplacedByChart(e, was, r.Values) {
+				u.losses[id] = "the chart doesn't generate it any more; " + setItYourself
+			}
+		}
+		entries[id] = e
+	}
 }
 
 // chartOf returns the record of an add-on's chart, or a new one if there is none or its token was rotated.

@@ -269,6 +269,19 @@ new: {{ $old.old | default "" | b64dec | default (randAlphaNum 16) }}`)
 	w.expect(second["new"], first["old"])
 }
 
+func TestRenamedKeyOfAWorkloadIsALoss(t *testing.T) {
+	for _, variable := range []string{"valueFrom: {secretKeyRef: {name: db, key: KEY}}", "value: /secrets/KEY"} {
+		template := "KEY: {{ randAlphaNum 16 }}\n---\napiVersion: apps/v1\nkind: StatefulSet\nmetadata: {name: a}\n" +
+			"spec: {template: {spec: {containers: [{env: [{name: PASSWORD, " + variable + "}]}]}}}"
+		w := newWorld(t)
+		first := w.mustRun(strings.ReplaceAll(template, "KEY", "old"))
+		if w.run(strings.ReplaceAll(template, "KEY", "new")); !strings.Contains(w.losses, "old (PASSWORD of Stateful") {
+			t.Errorf("losses %q", w.losses)
+		}
+		w.expect(w.mustRun(strings.ReplaceAll(template, "KEY", "old"))["old"], first["old"])
+	}
+}
+
 func TestUnavoidableChangesAreLosses(t *testing.T) {
 	for before, after := range map[string]string{
 		"a: {{ randAlphaNum 16 }}":                        "a: changeme",

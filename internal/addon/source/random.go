@@ -282,7 +282,7 @@ func (r *random) issue(name string, ips, dns []any, by *certificate, given []str
 		template.DNSNames = append(template.DNSNames, fmt.Sprint(domain))
 	}
 	result := Result{ID: call, Kind: Certificate}
-	parent, signer := template, key
+	parent, signer, kept := template, key, parseCertificate(r.Kept[call])
 	switch {
 	case by == nil:
 		template.IsCA, result.Kind = true, Authority
@@ -293,13 +293,13 @@ func (r *random) issue(name string, ips, dns []any, by *certificate, given []str
 		}
 		result.Issuer = r.idOf(by.Cert)
 		if signer, err = r.parseKey(by.Key); r.isFake && r.keys[by.Key] == nil {
-			signer, parent.PublicKey, err = key, nil, nil // the CA's key isn't the real one
+			signer, parent.PublicKey, kept, err = key, nil, nil, nil // the CA's key isn't the real one
 		}
 		if err != nil {
 			return certificate{}, err
 		}
 	}
-	if kept := parseCertificate(r.Kept[call]); kept != nil && canKeep(kept, template, parent) {
+	if kept != nil && canKeep(kept, template, parent) {
 		result.Text, result.LacksKey = r.Kept[call], !isKeyOf(kept, key)
 		if !result.LacksKey || template.IsCA && len(given) == 0 { // most charts discard the key of their CA
 			r.record(result)
