@@ -44,12 +44,18 @@ func TestUnresolvedValuesAreRefused(t *testing.T) {
 	} {
 		quoted, encoded := strconv.Quote(text), base64.StdEncoding.EncodeToString([]byte(text))
 		for where, files := range map[string][]string{
-			"manifests/a.yaml:1: Secret a: stringData.p": {"", "manifests/a.yaml", aSecret + "stringData: {p: " + quoted + "}"},
-			"p/a.yaml:1: Secret a: data.p":               {"source: {plain: p}", "p/a.yaml", aSecret + "data: {p: " + encoded + "}"},
-			"addon.yaml:":                                {"values: {p: " + quoted + "}"},
-			"v.yaml: db.p":                               chartWithValues("db: {p: "+quoted+"}", aSecret+"stringData: {p: x{{ sha1sum .Values.db.p }}}"),
+			"manifests/a.yaml:1: Secret a: stringData.p": {
+				"", "manifests/a.yaml", aSecret + "stringData: {p: " + quoted + "}",
+			},
+			"p/a.yaml:1: Secret a: data.p": {
+				"source: {plain: p}", "p/a.yaml", aSecret + "data: {p: " + encoded + "}",
+			},
+			"addon.yaml:": {"values: {p: " + quoted + "}"},
+			"v.yaml: db.p": chartWithValues("db: {p: "+quoted+"}",
+				aSecret+"stringData: {p: x{{ sha1sum .Values.db.p }}}"),
 			"k/kustomization.yaml": {
-				"source: {kustomize: k}", "k/kustomization.yaml", "secretGenerator: [{name: a, files: [p]}]", "k/p", text,
+				"source: {kustomize: k}", "k/kustomization.yaml", "secretGenerator: [{name: a, files: [p]}]",
+				"k/p", text,
 			},
 		} {
 			err := renderFiles(t, files[0], files[1:]...)
@@ -78,7 +84,8 @@ func TestEncryptedValuesFilesAreRefused(t *testing.T) {
 
 func TestValuesForControllersAndMentionsAreApplied(t *testing.T) {
 	for _, object := range []string{
-		"{apiVersion: isindir.github.com/v1alpha3, kind: SopsSecret, metadata: {name: a}, sops: {mac: '" + sopsValue + "'}}",
+		"{apiVersion: isindir.github.com/v1alpha3, kind: SopsSecret, metadata: {name: a}, " +
+			"sops: {mac: '" + sopsValue + "'}}",
 		"{apiVersion: argoproj.io/v1alpha1, kind: Application, metadata: {name: a}, spec: {a: 'secrets://a.yaml'}}",
 		"{apiVersion: v1, kind: Secret, metadata: {name: a}, stringData: {p: 'vault:secret/data/db#password'}}",
 		"{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: a}, " +

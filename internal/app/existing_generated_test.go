@@ -38,7 +38,8 @@ data:
 
 func (w *world) expectDatabase(t *testing.T, when, password, level string) {
 	t.Helper()
-	if w.secretValue(t, "db", "password") != password || w.secretValue(t, "db", "url") != "db://app:"+password+"@"+level {
+	if w.secretValue(t, "db", "password") != password ||
+		w.secretValue(t, "db", "url") != "db://app:"+password+"@"+level {
 		t.Errorf("%s, the password or the URL is wrong", when)
 	}
 	if strings.Contains(strings.Join(w.heard, "\n"), password) {
@@ -138,7 +139,8 @@ func generatedTakenOver(t *testing.T, w *world) {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"db", "admin"} {
-		live := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name}, StringData: map[string]string{"password": password}}
+		live := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name}}
+		live.StringData = map[string]string{"password": password}
 		by := metav1.CreateOptions{FieldManager: "kubectl-create"}
 		if _, err := w.client.CoreV1().Secrets(w.namespace()).Create(t.Context(), live, by); err != nil {
 			t.Fatal(err)

@@ -20,7 +20,8 @@ func TestUnresolvedValues(t *testing.T) {
 	addons := filepath.Join(w.dir, "addons")
 	chart := ChartSource{Chart: filepath.Join(w.dir, "web"), Values: filepath.Join(w.dir, "secrets.yaml")}
 	made, err := MakeAddon(t.Context(), "web", addons, false, chart)
-	if err == nil || !strings.Contains(err.Error(), "secrets.yaml: password is encrypted") || files.Exists(made.Folder) {
+	if err == nil || !strings.Contains(err.Error(), "secrets.yaml: password is encrypted") ||
+		files.Exists(made.Folder) {
 		t.Fatalf("addon new: %v", err)
 	}
 	chart.Values = ""

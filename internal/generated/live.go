@@ -60,7 +60,8 @@ func (l *Live) foreignValue(ctx context.Context, id keyID) (text, error) {
 		return "", err
 	}
 	ref, _ := id.split()
-	if inventory.Origin(release.Ref{APIVersion: "v1", Kind: ref.Kind, Namespace: ref.Namespace, Name: ref.Name}).Current {
+	origin := inventory.Origin(release.Ref{APIVersion: "v1", Kind: ref.Kind, Namespace: ref.Namespace, Name: ref.Name})
+	if origin.Current {
 		return "", nil
 	}
 	value, isOurs, err := l.value(ctx, id)

@@ -157,7 +157,9 @@ func TestValuesStayWithTheirKeys(t *testing.T) {
 			eachHistory(t, func(w *world, event func()) {
 				replica := "replica: {{ " + call + " | quote }}\n"
 				password := "{{ $p := " + call + " | toString }}\npassword: {{ quote $p }}\n"
-				url := func(key, host string) string { return key + `: {{ print "db://u:" $p "@` + host + `" | quote }}` }
+				url := func(key, host string) string {
+					return key + `: {{ print "db://u:" $p "@` + host + `" | quote }}`
+				}
 				first := w.mustRun(password + url("url", "one"))
 				event()
 				second := w.mustRun(replica + password + url("url", "other") + "\n" + url("new", "new"))
@@ -315,7 +317,8 @@ webhooks: [{name: a.example.org, clientConfig: {caBundle: {{ b64enc $ca.Cert }}}
 		}
 		second := w.run(fmt.Sprintf(template, "two"))
 		pair, err := tls.X509KeyPair([]byte(second["tls.crt"]), []byte(first["tls.key"]))
-		if err != nil || pair.Leaf.VerifyHostname("two") != nil || !source.IsIssuedBy(second["tls.crt"], second["ca.crt"]) {
+		if err != nil || pair.Leaf.VerifyHostname("two") != nil ||
+			!source.IsIssuedBy(second["tls.crt"], second["ca.crt"]) {
 			w.Errorf("the certificate for the new name is invalid: %v", err)
 		}
 		if !strings.Contains(fmt.Sprint(w.objects[1].Object), encode(second["ca.crt"])) {
