@@ -219,6 +219,9 @@ func (w *world) observe(t *testing.T, c *kube.Cluster) map[string]string {
 		t.Fatal(err)
 	}
 	for _, key := range keys {
+		if strings.HasPrefix(key.Key, "tokens/clusterup/generated/") {
+			continue // it is stored with the release
+		}
 		parts := strings.Split(key.Key, "/") // tokens/ADDON/NAME/GENERATION
 		seen["token "+strings.Join(parts[1:3], "/")] += parts[3] + " "
 	}
