@@ -113,16 +113,13 @@ func sharedDefinitions(t *testing.T, w *world) {
 	}
 	with("demo")
 	notes := w.notes(t)
-	w.heard = nil
 	w.mustRun(t, allowPrune)
 	check("prune", notes)
-	check("prune", strings.Join(w.heard, "\n"))
 
 	with("demo", "kinds")
 	w.mustRun(t)
-	w.heard = nil
-	w.destroy(t, true)
-	check("destroy", strings.Join(w.heard, "\n"))
+	want = []string{"gauges." + used + ".example.com"}
+	check("destroy", w.destroy(t, true))
 	if _, err := gauges.Get(t.Context(), "theirs", metav1.GetOptions{}); err != nil {
 		t.Error(err)
 	}
