@@ -123,7 +123,9 @@ func TestBesideOthers(t *testing.T) {
 		web, https := testservers.Port(t), testservers.Port(t)
 		args := applyIngress(t, kubeconfig, named, pair, web, https)
 		startTraefik(t, kubeconfig, args, pair, web, https)
-		gateway := kube.Ref{APIVersion: "gateway.networking.k8s.io/v1", Kind: "Gateway", Namespace: "ingress", Name: "default"}
+		gateway := kube.Ref{
+			APIVersion: "gateway.networking.k8s.io/v1", Kind: "Gateway", Namespace: "ingress", Name: "default",
+		}
 		if err := converge.Until(t.Context(), host, 3*time.Minute, func(ctx context.Context) (bool, string, error) {
 			live, err := c.Get(ctx, gateway)
 			if err != nil {

@@ -18,6 +18,7 @@ import (
 	"clusterup.dev/clusterup/internal/kube"
 	"clusterup.dev/clusterup/internal/kube/apply"
 	"clusterup.dev/clusterup/internal/kube/ready"
+	"clusterup.dev/clusterup/internal/neighbours"
 	"clusterup.dev/clusterup/internal/release"
 )
 
@@ -95,6 +96,9 @@ func (s *Session) apply(name string) converge.Step {
 				return converge.Plan{}, err
 			}
 			changes := generated.MarkAdoptions(plan.Changes(), part)
+			if at := slices.Index(s.addonNames(), name); at >= 0 {
+				neighbours.AdviseRenaming(s.addons[at].Addon, changes)
+			}
 			if err := s.markDowngrades(ctx, name, changes); err != nil {
 				return converge.Plan{}, err
 			}

@@ -9,6 +9,8 @@ import (
 
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"clusterup.dev/clusterup/internal/hint"
 )
 
 // A class is the default only while there is no other one, be it of another add-on or another team. Each run leaves
@@ -57,9 +59,31 @@ func defaultClass(t *testing.T, w *world) {
 		t.Errorf("the plan doesn't say what it found: %v", err)
 	}
 	expectDefault(false)
+	w.manifest(t, "demo", "class", strings.Replace(fmt.Sprintf(class, "nginx"), "example.org/", "k8s.io/ingress-", 1))
+	if err := w.run(t, w.hold(t)); !strings.Contains(hint.Of(err), "set the value name of add-on demo") {
+		t.Errorf("with the same name: %v (%s)", err, hint.Of(err))
+	}
 	s := w.hold(t)
 	defer s.Close()
 	if err := s.Rollback(t.Context(), alone); !strings.Contains(fmt.Sprint(err), "in place of IngressClass nginx") {
 		t.Errorf("a rollback: %v", err)
 	}
+}
+
+// The first release of a cluster from a module waits for that cluster, which may come with classes.
+func classOfModule(t *testing.T, w *world) {
+	w.write(t, "infra/main.tf", fmt.Sprintf(`output "kubeconfig" { value = %q }`, w.kubeconfig))
+	w.edit(t, fmt.Sprintf("{kubeconfig: {path: %s, context: test}}", w.kubeconfig), "{terraform: {module: ../infra}}")
+	w.addon(t, "demo", "class: {kind: IngressClass, nameValue: name, defaultValue: default}")
+	w.removeManifest(t, "demo", "admin")
+	planned, err := w.look(t)
+	if err != nil || !strings.Contains(lines(planned), "create ConfigMap") {
+		t.Fatalf("the first plan: %v\n%s", err, lines(planned))
+	}
+	s := w.hold(t)
+	if !ground(t, s.steps(), stage)[nodes] {
+		t.Error("the release doesn't wait for the cluster")
+	}
+	s.Close()
+	w.mustRun(t)
 }

@@ -92,6 +92,7 @@ func TestExisting(t *testing.T) {
 		{"shared", sharedNamespace},
 		{"neighbours", sharedCluster},
 		{"classes", defaultClass},
+		{"classes-of-module", classOfModule},
 		{"zone", importedZone},
 		{"people", people},
 		{"chart", chart},

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"clusterup.dev/clusterup/internal/addon"
+	"clusterup.dev/clusterup/internal/converge"
 	"clusterup.dev/clusterup/internal/hint"
 	"clusterup.dev/clusterup/internal/kube"
 )
@@ -130,9 +131,8 @@ func (s Survey) Notices(a *addon.Addon, rendered []*unstructured.Unstructured) [
 		return nil
 	}
 	if len(f.namesakes) > 0 {
-		return []string{fmt.Sprintf(
-			"the class name %s is in use by %s: to leave that as it is, set the value %s of add-on %s to another name",
-			f.own.GetName(), list(f.namesakes), a.Class.NameValue, a.Name)}
+		return []string{fmt.Sprintf("the class name %s is in use by %s: %s",
+			f.own.GetName(), list(f.namesakes), renameAdvice(a))}
 	}
 	own, value := kube.RefOf(f.own), fmt.Sprintf("the value %s of add-on %s decides", a.Class.DefaultValue, a.Name)
 	var notices []string
@@ -150,6 +150,19 @@ func (s Survey) Notices(a *addon.Addon, rendered []*unstructured.Unstructured) [
 			a.Name, list(f.classless), f.own.GetName()))
 	}
 	return notices
+}
+
+// AdviseRenaming sets Change.Instead where the changes of an add-on would adopt a class.
+func AdviseRenaming(a *addon.Addon, changes []converge.Change) {
+	for i, c := range changes {
+		if a.Class.Kind != "" && c.IsAdopting() && (c.Subject.Kind == a.Class.Kind || c.Subject.Kind == gatewayClass) {
+			changes[i].Instead = renameAdvice(a)
+		}
+	}
+}
+
+func renameAdvice(a *addon.Addon) string {
+	return fmt.Sprintf("to keep that class, set the value %s of add-on %s to another name", a.Class.NameValue, a.Name)
 }
 
 // finding compares the class of an add-on with all others.
