@@ -81,7 +81,7 @@ func TestLoadErrors(t *testing.T) {
 		{"empty", "", file + ": it is empty", ""},
 		{"syntax", header + "needs: [\n", file + ":5: did not find expected node content", ""},
 		{"unknown field", header + "need: [x]\n", file + `:5:1: unknown field "need"`, "did you mean needs?"},
-		{"unknown mapping", header + "addons: {}\n", file + `:5:1: unknown field "addons"`, "there are: apiVersion, description, hooks, ignore, images, kind, name, namespace, needs, protect, ready, replace, requests, source, tokens, uses, values, version"},
+		{"unknown mapping", header + "addons: {}\n", file + `:5:1: unknown field "addons"`, "there are: apiVersion, class, description, hooks, ignore, images, kind, name, namespace, needs, protect, ready, replace, requests, source, tokens, uses, values, version"},
 		{"request without need", header + "requests: {vault: {}}\n", file + ":5:19: demo requests something from vault, which it does not need", "list vault under needs"},
 		{"doubled in values", header + "values: {a: {b: 1, b: 2}}\n", file + ":5:20: values.a.b is given twice, first in line 5", ""},
 		{"duration", header + "ready: {timeout: 5x}\n", file + ":5:18: ready.timeout: \"5x\" is not a duration", `write it like "90s", "5m" or "1h30m"`},

@@ -72,7 +72,7 @@ func TestOthersThatAreNeeded(t *testing.T) {
 		"other": {"addon.yaml": "x: y\n"},
 	})
 	want := []string{
-		"a/addon.yaml:5:12: error: a needs other, which can't be loaded: addons/other/addon.yaml:1:1: unknown field \"x\" | there are: apiVersion, description, hooks, ignore, images, kind, name, namespace, needs, protect, ready, replace, requests, source, tokens, uses, values, version",
+		"a/addon.yaml:5:12: error: a needs other, which can't be loaded: addons/other/addon.yaml:1:1: unknown field \"x\" | there are: apiVersion, class, description, hooks, ignore, images, kind, name, namespace, needs, protect, ready, replace, requests, source, tokens, uses, values, version",
 		"a/addon.yaml:6:36: error: the issuer of certificate c, b/x, is not a token of kind ca",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
