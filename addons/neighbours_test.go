@@ -109,7 +109,7 @@ func answer(ctx context.Context, port int, host string) int {
 	if err != nil {
 		return 0
 	}
-	defer response.Body.Close()
+	defer func() { _ = response.Body.Close() }()
 	return response.StatusCode
 }
 

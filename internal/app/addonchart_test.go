@@ -140,7 +140,7 @@ func TestUpdateAddon(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := map[string][]converge.Change{"some": {{Subject: converge.Ref{Name: "Job shop/migrate"}, Action: converge.Update, Fields: []converge.Field{
+		want := map[string][]converge.Change{"some": {{Subject: converge.Ref{Group: "batch", Kind: "Job", Namespace: "shop", Name: "migrate"}, Action: converge.Update, Fields: []converge.Field{
 			{Path: "spec.template.spec.containers[name=a].image", Old: "example.org/a:1.9.0", New: "example.org/a:1.10.0"},
 		}}}}
 		if diff := cmp.Diff(want, update.Environments); diff != "" || update.From != "1.9.0" || update.To != "1.10.0" || update.Lint.Failed() {

@@ -163,6 +163,8 @@ func TestConsulTokensWhileOthersAreMissing(t *testing.T) {
 // token, and for every session; it ends with a change or when it is asked to.
 func TestPin(t *testing.T) {
 	w := bucketWorld(t, "pinned")
+	w.kubeconfig = testservers.APIServer(t) // a Secret whose token changes is compared with the live one
+	w.writeEnvironment(t)
 	run := func(change ...func(*Options)) *Session {
 		t.Helper()
 		s := w.hold(t, change...)

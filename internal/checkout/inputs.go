@@ -40,7 +40,7 @@ func (i Inputs) Skip(addons []string, changesList bool) {
 // AddSettings adds an input that a release doesn't have: settings, which are values as YAML has them, and the
 // Terraform files and policies in a folder, which may be nil. The digest is keyed, so it confirms no guess.
 func (i Inputs) AddSettings(key secret.Value, name string, folder fs.FS, settings ...any) {
-	parts := [][]byte{[]byte("clusterup checkout v1"), fmt.Append(nil, settings)} // fmt sorts maps
+	parts := [][]byte{[]byte("clusterup checkout v1"), fmt.Appendf(nil, "%v", settings)} // fmt sorts maps
 	if folder != nil {
 		// The step that uses a file reports if it can't be read.
 		_ = fs.WalkDir(folder, ".", func(file string, d fs.DirEntry, err error) error {

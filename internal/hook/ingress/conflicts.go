@@ -52,7 +52,8 @@ type claim struct {
 func (i *Ingress) findConflicts(ctx context.Context) ([]Conflict, error) {
 	gatewayAPI := schema.GroupVersion{Group: "gateway.networking.k8s.io", Version: "v1"}
 	kinds := []schema.GroupVersionKind{
-		{Group: "networking.k8s.io", Version: "v1", Kind: "Ingress"}, gatewayAPI.WithKind("Gateway"), gatewayAPI.WithKind("HTTPRoute"),
+		{Group: "networking.k8s.io", Version: "v1", Kind: "Ingress"},
+		gatewayAPI.WithKind("Gateway"), gatewayAPI.WithKind("HTTPRoute"),
 		{Group: "networking.k8s.io", Version: "v1", Kind: "IngressClass"},
 	}
 	lists := make([][]*unstructured.Unstructured, len(kinds))

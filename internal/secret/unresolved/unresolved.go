@@ -143,9 +143,10 @@ func checkTags(node *yaml.Node, path []any) error {
 	}
 	for i, child := range node.Content {
 		below := slices.Clone(path)
-		if node.Kind == yaml.SequenceNode {
+		switch node.Kind {
+		case yaml.SequenceNode:
 			below = append(below, i)
-		} else if node.Kind == yaml.MappingNode {
+		case yaml.MappingNode:
 			below = append(below, node.Content[i-i%2].Value)
 		}
 		if err := checkTags(child, below); err != nil {
