@@ -7,7 +7,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"clusterup.dev/clusterup/internal/addon"
 	"clusterup.dev/clusterup/internal/converge"
 	"clusterup.dev/clusterup/internal/kube"
 	"clusterup.dev/clusterup/internal/kube/ready"
@@ -32,7 +31,7 @@ func (p *Plan) planJob(ctx context.Context, o *object, inTerminating bool) (Obje
 	state, err := p.options.Jobs.State(ctx, o.Ref)
 	switch live := state.Live; {
 	case err != nil || live == nil:
-	case state.Failure != "" && live.GetLabels()[addon.LabelEnvironment] == o.Labels[addon.LabelEnvironment]:
+	case state.Failure != "" && live.GetLabels()[environmentLabel] == o.Labels[environmentLabel]:
 		one.failedUID = string(live.GetUID())
 	default:
 		one, err = p.planObject(ctx, o, live, inTerminating)
